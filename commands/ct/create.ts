@@ -2,7 +2,8 @@ import { z } from 'zod'
 import { printOptions } from '../../src/cluster/guests/config/grammar.ts'
 import { nextVmid } from '../../src/cluster/guests/create/create-guest.ts'
 import { newGuestArgs, planNewGuest } from '../../src/cluster/guests/create/new-guest.ts'
-import { findTemplate, provisionOf } from '../../src/cluster/guests/create/provision.ts'
+import { findTemplate, planProvisioning } from '../../src/cluster/guests/create/provision.ts'
+import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { addressOptions } from '../../src/cluster/guests/network.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { arg } from '../../src/core/args.ts'
@@ -93,29 +94,40 @@ export default defineCommand({
     const { name, privileged } = args
     const planned = await planNewGuest(context, 'lxc', args)
     const { storage, diskGiB, sshKeys } = planned
-    const system = await findTemplate(proxmox, planned, args.template)
+    const template = await findTemplate(proxmox, planned, args.template)
+
     const params = {
-      ...{ hostname: name, cores: planned.cores, memory: planned.memoryMiB, pool: args.pool, tags: planned.tags },
-      ...{ storage, rootfs: `${storage}:${diskGiB}`, unprivileged: !privileged, nameserver: args.dns },
-      // Recent versions of systemd need it. For a privileged container only root@pam may set it.
+      hostname: name,
+      cores: planned.cores,
+      memory: planned.memoryMiB,
+      pool: args.pool,
+      tags: planned.tags,
+      storage,
+      rootfs: `${storage}:${diskGiB}`,
+      unprivileged: !privileged,
+      nameserver: args.dns,
+      // Recent versions of systemd need nesting. For a privileged container only root@pam may set it.
       features: privileged ? undefined : 'nesting=1',
       net0: printOptions({ name: 'eth0', bridge: planned.bridge, tag: planned.vlan, ...addressOptions(args) }),
     }
-    const { order, shows, warnings } = provisionOf(args, planned, { ...system, user: 'root' }, words)
-    return run(
-      guestProvision.job({ ...order, params: { ...params, ostemplate: system.volid, 'ssh-public-keys': sshKeys } }),
-      {
-        ...planned.plan,
-        shows: [...shows, { name: say('unprivileged'), value: privileged ? words.say.no : words.say.yes }],
-        warnings: [...warnings, ...(privileged ? [say('privileged')] : [])],
-        ...(privileged && { risk: 'endangers', role: 'admin' }),
-        explain: {
-          shell: [
-            `pct create ${args.vmid ?? nextVmid} ${quoteForShell(system.volid)} ${shellOptions({ ...params, 'ssh-public-keys': sshKeys && 'FILE', start: order.start })}`,
-          ],
-          clicks: [say('click')],
-        },
-      },
-    )
+    const { order, shows, warnings } = planProvisioning(args, planned, { ...template, user: 'root' }, words)
+    shows.push({ name: say('unprivileged'), value: privileged ? words.say.no : words.say.yes })
+    if (privileged) warnings.push(say('privileged'))
+
+    const options = shellOptions({ ...params, 'ssh-public-keys': sshKeys && 'FILE', start: order.start })
+    const shellLine = `pct create ${args.vmid ?? nextVmid} ${quoteForShell(template.volid)} ${options}`
+    const plan: PlanDetails = {
+      ...planned.plan,
+      shows,
+      warnings,
+      explain: { shell: [shellLine], clicks: [say('click')] },
+    }
+    if (privileged) {
+      plan.risk = 'endangers'
+      plan.role = 'admin'
+    }
+
+    const createParams = { ...params, ostemplate: template.volid, 'ssh-public-keys': sshKeys }
+    return run(guestProvision.job({ ...order, params: createParams }), plan)
   },
 })

@@ -2,7 +2,8 @@ import { z } from 'zod'
 import type { CdromDrive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { isDriversIso } from '../../src/cluster/guests/create/presets.ts'
-import { decidedOn, guestTitle, readGuest, refuseLocked } from '../../src/cluster/guests/guest.ts'
+import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from '../../src/cluster/guests/guest.ts'
+import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { findStartBlockers, isLocalStorage } from '../../src/cluster/ha/prediction/start-blockers.ts'
 import { readStartFacts } from '../../src/cluster/ha/prediction/start-facts.ts'
 import { bootOrderWith, freePlace, isMissingFromBootOrder, noDisc } from '../../src/cluster/storage/cdrom.ts'
@@ -13,6 +14,7 @@ import { Refused } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { shellOptions } from '../../src/core/shell.ts'
+import type { GuestConfig } from '../../src/proxmox/port.ts'
 import vmCdrom from '../../workers/guests/vm-cdrom.ts'
 
 /** Ejects the disc from the CD-ROM drive of a VM, or inserts an ISO image. The VM may be running. */
@@ -138,108 +140,119 @@ export default defineCommand({
     { say: 'vm cdrom db1 debain-12.iso', refuses: 'no-such-iso-near' },
     { say: 'vm cdrom db1', asks: true },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+  async plan(context) {
+    const { args, proxmox, cluster, say, services, asker, signal } = context
     const { labels, guestStates } = services.words[asker.language]
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, config, state } = facts
     const { name, vmid, node } = guest
-    const called = guestTitle(guest)
     if (guest.kind === 'lxc') throw new Refused('is-container', { name, vmid })
-    const ejects = args.disc.toLowerCase() === 'eject'
-    const iso = ejects ? undefined : findIso(await isosOn(proxmox, facts.storages, node, signal), args.disc, node)
-    const to = iso?.volid ?? noDisc
-    const chosen = chooseDrive(parseConfig(config).cdroms, config, {
-      name,
-      vmid,
-      disc: ejects ? 'eject' : args.disc,
-      drive: args.drive,
-    })
-    const shown = (disc: string) => (disc === noDisc ? say('empty') : disc)
-    if (chosen === 'empty' || (chosen?.disc === to && !isMissingFromBootOrder(config, chosen.key, to))) {
-      return answer({ title: say(ejects ? 'emptyAlready' : 'thereAlready', { disc: to, guest: called }), state: 'ok' })
+
+    const isEject = args.disc.toLowerCase() === 'eject'
+    const iso = isEject ? undefined : findIso(await isosOn(proxmox, facts.storages, node, signal), args.disc, node)
+    const newDisc = iso?.volid ?? noDisc
+    const values = { disc: newDisc, guest: guestTitle(guest) }
+
+    const choice = chooseDrive(config, { name, vmid, disc: isEject ? 'eject' : args.disc }, args.drive)
+    const existing = typeof choice === 'object' ? choice : undefined
+    const hasDiscAlready = existing?.disc === newDisc && !isMissingFromBootOrder(config, existing.key, newDisc)
+    if (choice === 'nothing-to-eject' || hasDiscAlready) {
+      return answer({ title: say(isEject ? 'emptyAlready' : 'thereAlready', values), state: 'ok' })
     }
+
     refuseLocked(facts)
-    const drive = chosen?.key ?? args.drive?.trim().toLowerCase() ?? freePlace(config)
+    const drive = existing?.key ?? args.drive?.trim().toLowerCase() ?? freePlace(config)
     if (drive === undefined) throw new Refused('no-place', { name, vmid })
-    const was = chosen?.disc
-    const addsToBootOrder = isMissingFromBootOrder(config, drive, to)
+    const addsToBootOrder = isMissingFromBootOrder(config, drive, newDisc)
     const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
-    const isUp = state.status !== 'stopped'
-    return run(vmCdrom.job({ vmid, name, drive, to, was, addsToBootOrder }), {
-      title: say(ejects ? 'ejectTitle' : 'insertTitle', { disc: to, guest: called }),
-      running: say(ejects ? 'ejecting' : 'inserting', { disc: to, guest: called }),
+
+    const isRunning = state.status !== 'stopped'
+    const warnings: string[] = []
+    if (isRunning && isEject) warnings.push(say('inUse'))
+    if (isRunning && !existing) warnings.push(say('afterStart'))
+    if (iso) warnings.push(...(await warnOfUnreachableIso(context, facts, iso)))
+
+    const describeDisc = (disc: string) => (disc === noDisc ? say('empty') : disc)
+    const before = existing ? describeDisc(existing.disc) : say('noDrive')
+    const clickToInsert = say(existing ? 'clickInsert' : 'clickAdd', { drive, disc: newDisc })
+    return run(vmCdrom.job({ vmid, name, drive, to: newDisc, was: existing?.disc, addsToBootOrder }), {
+      title: say(isEject ? 'ejectTitle' : 'insertTitle', values),
+      running: say(isEject ? 'ejecting' : 'inserting', values),
       node,
       shows: [
         { name: labels.node, value: node },
         { name: labels.status, value: guestStates[state.status] },
-        {
-          name: say('drive', { drive }),
-          value: `${was === undefined ? say('noDrive') : shown(was)} → ${shown(to)}`,
-        },
+        { name: say('drive', { drive }), value: `${before} → ${describeDisc(newDisc)}` },
         ...optionalField(say('bootOrder'), boot && parseConfig({ boot }).bootOrder.join(', ')),
       ],
-      warnings: [
-        ...(isUp && ejects ? [say('inUse')] : []),
-        ...(isUp && !chosen ? [say('afterStart')] : []),
-        ...(iso ? await storageWarnings(iso.storage) : []),
-      ],
+      warnings,
       explain: {
-        shell: [`qm set ${vmid} ${shellOptions({ [drive]: `${to},media=cdrom`, boot })}   # ${node}`],
-        clicks: [
-          say('clickSelect', { vmid, name, node }),
-          ejects
-            ? say('clickEject', { drive })
-            : chosen
-              ? say('clickInsert', { drive, disc: to })
-              : say('clickAdd', { drive, disc: to }),
-        ],
+        shell: [`qm set ${vmid} ${shellOptions({ [drive]: `${newDisc},media=cdrom`, boot })}   # ${node}`],
+        clicks: [say('clickSelect', { vmid, name, node }), isEject ? say('clickEject', { drive }) : clickToInsert],
       },
       state: decidedOn(facts),
     })
-
-    /** Warns of nodes on which the VM could not start with this disc inserted. */
-    async function storageWarnings(storage: string): Promise<string[]> {
-      const startFacts = await readStartFacts(proxmox, [], signal)
-      const names = facts.nodes.map((one) => one.name)
-      const wording = isLocalStorage(storage, startFacts) ? 'onlyHere' : 'notAll'
-      const blockers = findStartBlockers(guest, { ide2: `${to},media=cdrom` }, startFacts, names)
-      return blockers.map(({ values }) => say(wording, { node, nodes: values.nodes, storage, vmid }))
-    }
   },
 })
 
-/**
- * The drive to use. Undefined: a new one is added. `empty`: there is nothing to eject.
- * @throws Refused `no-drive`, `unknown-drive`, `which-drive`
- */
-function chooseDrive(
-  drives: readonly CdromDrive[],
-  config: Readonly<Record<string, string>>,
-  { name, vmid, disc, drive }: { name: string; vmid: number; disc: string; drive: string | undefined },
-): CdromDrive | 'empty' | undefined {
-  const ejects = disc === 'eject'
-  const list = (some: readonly CdromDrive[]) =>
-    some.map((one) => `${one.key} (${one.disc === noDisc ? '-' : one.disc})`).join(', ')
-  if (drives.length === 0 && ejects) throw new Refused('no-drive', { name, vmid })
-  const values = { name, vmid, disc, first: drives[0]?.key ?? freePlace(config) ?? '' }
-  if (drive !== undefined) {
-    const key = drive.trim().toLowerCase()
-    const found = drives.find((one) => one.key === key)
-    const isFree = /^(?:ide[0-3]|sata[0-5])$/.test(key) && config[key] === undefined
-    if (!found && isFree && !ejects) return undefined
-    if (!found) throw new Refused('unknown-drive', { ...values, given: drive, drives: list(drives) || '-' })
-    return found
-  }
-  if (drives.length === 0) return undefined
-  const holding = drives.find((one) => isIsoNamed({ volid: one.disc }, disc))
-  if (holding) return holding
-  const fitting = drives.filter((one) => ejects === (one.disc !== noDisc))
-  if (fitting.length === 1) return fitting[0]!
-  if (ejects && fitting.length === 0) return 'empty'
-  if (drives.length === 1) return drives[0]!
-  // A new Windows VM has ide0 for the drivers and ide2 for the installer.
-  const usual = fitting.find(({ key }) => key === (isDriversIso(`/${disc}`) ? 'ide0' : 'ide2'))
-  if (usual && !ejects) return usual
-  const several = fitting.length > 0 ? fitting : drives
-  throw new Refused('which-drive', { ...values, drives: list(several), first: several[0]!.key })
+/** Warns of nodes on which the VM could not start with this image inserted. */
+async function warnOfUnreachableIso(
+  { proxmox, say, signal }: WithWords<'onlyHere' | 'notAll'>,
+  { guest, nodes }: GuestFacts,
+  { volid, storage }: { volid: string; storage: string },
+): Promise<string[]> {
+  const startFacts = await readStartFacts(proxmox, [], signal)
+  const nodeNames = nodes.map(({ name }) => name)
+  const blockers = findStartBlockers(guest, { ide2: `${volid},media=cdrom` }, startFacts, nodeNames)
+
+  const wording = isLocalStorage(storage, startFacts) ? 'onlyHere' : 'notAll'
+  return blockers.map(({ values }) =>
+    say(wording, { node: guest.node, nodes: values.nodes, storage, vmid: guest.vmid }),
+  )
 }
+
+/** The VM, and the typed name of the image or `eject`. Refusals repeat these values in their hints. */
+type DiscRequest = { name: string; vmid: number; disc: string }
+type DriveChoice = CdromDrive | 'new-drive' | 'nothing-to-eject'
+
+/** @throws Refused `no-drive`, `unknown-drive`, `which-drive` */
+function chooseDrive(config: GuestConfig, request: DiscRequest, typedDrive: string | undefined): DriveChoice {
+  const { name, vmid, disc } = request
+  const isEject = disc === 'eject'
+  const drives = parseConfig(config).cdroms
+  if (drives.length === 0 && isEject) throw new Refused('no-drive', { name, vmid })
+  if (typedDrive !== undefined) return findTypedDrive(config, request, typedDrive)
+  if (drives.length === 0) return 'new-drive'
+
+  const driveWithDisc = drives.find((drive) => isIsoNamed({ volid: drive.disc }, disc))
+  if (driveWithDisc) return driveWithDisc
+
+  const candidates = drives.filter((drive) => (isEject ? drive.disc !== noDisc : drive.disc === noDisc))
+  if (candidates.length === 1) return candidates[0]!
+  if (isEject && candidates.length === 0) return 'nothing-to-eject'
+  if (drives.length === 1) return drives[0]!
+
+  // A new Windows VM has ide0 for the drivers and ide2 for the installer.
+  const usualKey = isDriversIso(`/${disc}`) ? 'ide0' : 'ide2'
+  const usualDrive = candidates.find(({ key }) => key === usualKey)
+  if (usualDrive && !isEject) return usualDrive
+
+  const offered = candidates.length > 0 ? candidates : drives
+  throw new Refused('which-drive', { ...request, first: offered[0]!.key, drives: listDrives(offered) })
+}
+
+function findTypedDrive(config: GuestConfig, request: DiscRequest, typedDrive: string): DriveChoice {
+  const drives = parseConfig(config).cdroms
+  const key = typedDrive.trim().toLowerCase()
+  const existing = drives.find((drive) => drive.key === key)
+  if (existing) return existing
+
+  const isFreeSlot = /^(?:ide[0-3]|sata[0-5])$/.test(key) && config[key] === undefined
+  if (isFreeSlot && request.disc !== 'eject') return 'new-drive'
+
+  const first = drives[0]?.key ?? freePlace(config) ?? ''
+  throw new Refused('unknown-drive', { ...request, first, given: typedDrive, drives: listDrives(drives) || '-' })
+}
+
+const listDrives = (drives: readonly CdromDrive[]): string =>
+  drives.map(({ key, disc }) => `${key} (${disc === noDisc ? '-' : disc})`).join(', ')

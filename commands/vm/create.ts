@@ -1,23 +1,31 @@
 import { z } from 'zod'
 import { cloudImageNames } from '../../src/cluster/guests/create/cloud-init.ts'
 import { planFromTemplate } from '../../src/cluster/guests/create/from-template.ts'
-import { newGuestArgs, planNewGuest } from '../../src/cluster/guests/create/new-guest.ts'
+import {
+  type NewGuestArgs,
+  newGuestArgs,
+  type PlannedGuest,
+  planNewGuest,
+} from '../../src/cluster/guests/create/new-guest.ts'
 import {
   createLine,
   defaultCpuType,
   defaultsOf,
   driversUrl,
   isWindows11,
+  type Preset,
   presets,
+  type VmSpec,
   vmOptions,
   wantsDrivers,
 } from '../../src/cluster/guests/create/presets.ts'
 import { planFromImage } from '../../src/cluster/guests/create/provision.ts'
+import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
-import { findDrivers } from '../../src/cluster/storage/iso.ts'
+import { findDrivers, type Iso } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
 import { arg, formatSize, GiB, MiB } from '../../src/core/args.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
+import { defineCommand, type Plan, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -246,15 +254,19 @@ export default defineCommand({
     { say: 'vm create', asks: true },
   ],
   async plan(context) {
-    const { args, proxmox, say } = context
-    const { preset, image } = args
-    if (args.template !== undefined) {
-      if (image !== undefined || args.iso !== undefined || preset !== 'linux') throw new Refused('template-and-system')
-      return planFromTemplate(context, args.template, vmFromTemplate)
+    const { args } = context
+    const { preset, image, template } = args
+    const namesInstallation = args.iso !== undefined || preset !== 'linux'
+
+    if (template !== undefined) {
+      if (image !== undefined || namesInstallation) throw new Refused('template-and-system')
+      return planFromTemplate(context, template, vmFromTemplate)
     }
-    const misplaced = image === undefined && imageArgs.find((name) => args[name])
-    if (misplaced) throw new Refused('needs-image', { arg: misplaced })
-    if (image !== undefined && (args.iso !== undefined || preset !== 'linux')) throw new Refused('image-and-iso')
+
+    const cloudInitArg = imageArgs.find((name) => args[name])
+    if (image === undefined && cloudInitArg) throw new Refused('needs-image', { arg: cloudInitArg })
+    if (image !== undefined && namesInstallation) throw new Refused('image-and-iso')
+
     const defaults = defaultsOf[preset]
     const planned = await planNewGuest(context, 'qemu', {
       cores: args.cores ?? defaults.cores,
@@ -263,78 +275,108 @@ export default defineCommand({
       iso: args.iso ?? defaults.iso,
     })
     if (image !== undefined) return planFromImage(context, planned, image, guestProvision)
-    const { node, storage, storageType, storages, iso, cores, memoryMiB, diskGiB, tags, bridge, vlan } = planned
-    const drivers = wantsDrivers(preset) ? await findDrivers(proxmox, storages, node) : undefined
-    const { version } = await proxmox.capabilities()
-    const spec = {
-      ...{ name: args.name, pool: args.pool, preset, storage, diskGiB, cores, memoryMiB, tags, bridge, vlan },
-      ...{ iso: iso?.volid, drivers: drivers?.volid, storageType, version },
-    }
-    const keys = vmOptions(spec)
-    const nic = String(keys.net0).split(',')[0]!
-    const is11 = isWindows11(preset)
-    const least = defaultsOf['windows-11']
-    const isSmall = is11 && (cores < least.cores || memoryMiB < least.memoryMiB || diskGiB < least.diskGiB)
-    const hasRawTpmFile =
-      is11 && prefersQcow2('scsi0', storageType, version) && !prefersQcow2('tpmstate0', storageType, version)
-    if (hasRawTpmFile) planned.plan.warnings.push(say('rawTpm', { storage }))
-    const shellStart = args.start ? [`qm start ${args.vmid ?? 'VMID'}`] : []
-
-    return run(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {
-      ...planned.plan,
-      shows: [
-        ...planned.plan.shows,
-        ...optionalField('Preset', preset !== 'linux' && preset),
-        { name: say('iso'), value: iso?.volid ?? say('noIso') },
-        ...optionalField(say('drivers'), drivers?.volid),
-        ...optionalField(say('firmware'), is11 && 'UEFI (Secure Boot), TPM 2.0, q35'),
-      ],
-      warnings: [
-        ...planned.plan.warnings,
-        ...(iso && !iso.shared ? [say('isoLocal', { storage: iso.storage, node })] : []),
-        ...(drivers && !drivers.shared ? [say('driversLocal', { storage: drivers.storage, node })] : []),
-        ...(wantsDrivers(preset) && !drivers ? [noDrivers()] : []),
-        ...(isSmall
-          ? [
-              say('tooSmall', {
-                cores: least.cores,
-                memory: formatSize(least.memoryMiB * MiB),
-                disk: formatSize(least.diskGiB * GiB),
-              }),
-            ]
-          : []),
-      ],
-      explain: {
-        shell: [createLine(args.vmid, spec), ...shellStart],
-        clicks: [
-          say('clickCreate'),
-          say('clickGeneral', { node, name: args.name }),
-          iso === undefined ? say('clickOsNone') : say('clickOs', { iso: iso.volid }),
-          ...(preset === 'linux' ? [] : [say('clickType', { type: is11 ? '11/2022/2025' : '10/2016/2019' })]),
-          ...(drivers ? [say('clickDrivers', { drivers: drivers.volid })] : []),
-          ...(is11 ? [say('clickFirmware', { storage })] : []),
-          ...(keys.agent === undefined ? [] : [say('clickAgent')]),
-          say('clickDisk', {
-            bus: keys.sata0 === undefined ? 'SCSI' : 'SATA',
-            storage,
-            size: diskGiB,
-          }),
-          say('clickCpu', {
-            cores,
-            cpu: defaultCpuType(version),
-            memory: memoryMiB,
-            bridge,
-            nic: nic === 'virtio' ? 'VirtIO' : 'Intel E1000',
-          }),
-        ],
-      },
-    })
-
-    function noDrivers(): string {
-      const forIsos = storages.filter((one) => one.node === node && one.content.includes('iso'))
-      const first = forIsos.find(({ shared }) => shared) ?? forIsos[0]
-      const place = first ? ` storage:${first.storage}` : ''
-      return say('noDrivers', { node, name: args.name, url: driversUrl, place })
-    }
+    return planEmptyVm(context, planned, preset)
   },
 })
+
+type FieldWord = 'iso' | 'noIso' | 'drivers' | 'firmware'
+type WarningWord = 'rawTpm' | 'isoLocal' | 'driversLocal' | 'noDrivers' | 'tooSmall'
+type ClickWord =
+  `click${'Create' | 'General' | 'OsNone' | 'Os' | 'Type' | 'Drivers' | 'Firmware' | 'Agent' | 'Disk' | 'Cpu'}`
+
+/** The plan of a VM with an empty disk, on which somebody will install a system. */
+async function planEmptyVm(
+  context: WithWords<FieldWord | WarningWord | ClickWord, NewGuestArgs>,
+  planned: PlannedGuest,
+  preset: Preset,
+): Promise<Plan> {
+  const { args, proxmox, say } = context
+  const { node, storages, iso, plan } = planned
+  const drivers = wantsDrivers(preset) ? await findDrivers(proxmox, storages, node) : undefined
+  const { version } = await proxmox.capabilities()
+
+  const spec = {
+    name: args.name,
+    pool: args.pool,
+    preset,
+    storage: planned.storage,
+    diskGiB: planned.diskGiB,
+    cores: planned.cores,
+    memoryMiB: planned.memoryMiB,
+    tags: planned.tags,
+    bridge: planned.bridge,
+    vlan: planned.vlan,
+    iso: iso?.volid,
+    drivers: drivers?.volid,
+    storageType: planned.storageType,
+    version,
+  }
+
+  const shell = [createLine(args.vmid, spec)]
+  if (args.start) shell.push(`qm start ${args.vmid ?? 'VMID'}`)
+
+  return run(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {
+    ...plan,
+    shows: [
+      ...plan.shows,
+      ...optionalField('Preset', preset !== 'linux' && preset),
+      { name: say('iso'), value: iso?.volid ?? say('noIso') },
+      ...optionalField(say('drivers'), drivers?.volid),
+      ...optionalField(say('firmware'), isWindows11(preset) && 'UEFI (Secure Boot), TPM 2.0, q35'),
+    ],
+    warnings: [...plan.warnings, ...collectWarnings(context, planned, spec, drivers)],
+    explain: { shell, clicks: listWizardClicks(context, node, spec) },
+  })
+}
+
+function collectWarnings(
+  { say }: WithWords<WarningWord>,
+  { node, storages, iso }: PlannedGuest,
+  { name, preset, storage, storageType, version, cores, memoryMiB, diskGiB }: VmSpec,
+  drivers: Iso | undefined,
+): string[] {
+  const warnings: string[] = []
+
+  const hasRawTpmFile = prefersQcow2('scsi0', storageType, version) && !prefersQcow2('tpmstate0', storageType, version)
+  if (isWindows11(preset) && hasRawTpmFile) warnings.push(say('rawTpm', { storage }))
+
+  if (iso && !iso.shared) warnings.push(say('isoLocal', { storage: iso.storage, node }))
+  if (drivers && !drivers.shared) warnings.push(say('driversLocal', { storage: drivers.storage, node }))
+
+  if (wantsDrivers(preset) && !drivers) {
+    const isoStorages = storages.filter((entry) => entry.node === node && entry.content.includes('iso'))
+    const suggested = isoStorages.find(({ shared }) => shared) ?? isoStorages[0]
+    const storageArg = suggested ? ` storage:${suggested.storage}` : ''
+    warnings.push(say('noDrivers', { node, name, url: driversUrl, place: storageArg }))
+  }
+
+  const minimum = defaultsOf['windows-11']
+  const isBelowMinimum = cores < minimum.cores || memoryMiB < minimum.memoryMiB || diskGiB < minimum.diskGiB
+  if (isWindows11(preset) && isBelowMinimum) {
+    const memory = formatSize(minimum.memoryMiB * MiB)
+    const disk = formatSize(minimum.diskGiB * GiB)
+    warnings.push(say('tooSmall', { cores: minimum.cores, memory, disk }))
+  }
+  return warnings
+}
+
+/** The steps that create the same VM in the "Create VM" wizard of the web interface. */
+function listWizardClicks({ say }: WithWords<ClickWord>, node: string, spec: VmSpec): string[] {
+  const { name, preset, iso, drivers, storage, cores, bridge } = spec
+  const options = vmOptions(spec)
+  const clicks = [say('clickCreate'), say('clickGeneral', { node, name })]
+
+  clicks.push(iso === undefined ? say('clickOsNone') : say('clickOs', { iso }))
+  if (preset !== 'linux') clicks.push(say('clickType', { type: isWindows11(preset) ? '11/2022/2025' : '10/2016/2019' }))
+  if (drivers !== undefined) clicks.push(say('clickDrivers', { drivers }))
+  if (isWindows11(preset)) clicks.push(say('clickFirmware', { storage }))
+  if (options.agent !== undefined) clicks.push(say('clickAgent'))
+
+  const bus = options.sata0 === undefined ? 'SCSI' : 'SATA'
+  clicks.push(say('clickDisk', { bus, storage, size: spec.diskGiB }))
+
+  const [nicModel] = String(options.net0).split(',')
+  const nic = nicModel === 'virtio' ? 'VirtIO' : 'Intel E1000'
+  clicks.push(say('clickCpu', { cores, cpu: defaultCpuType(spec.version), memory: spec.memoryMiB, bridge, nic }))
+  return clicks
+}

@@ -73,58 +73,67 @@ export default defineWorker({
     },
   },
   async run({ payload, proxmox, job, step, change, say }) {
-    const { vmid, name, drive, was, to, addsToBootOrder } = payload
-    const shown = (disc: string | undefined) =>
-      disc === undefined ? say('noDrive') : disc === noDisc ? say('empty') : disc
-    const find = async () => {
+    const { vmid, name, drive, was: oldDisc, to: newDisc, addsToBootOrder } = payload
+
+    const describeDisc = (disc: string | undefined) => {
+      if (disc === undefined) return say('noDrive')
+      return disc === noDisc ? say('empty') : disc
+    }
+    const readVm = async () => {
       const guest = await findSameGuest(proxmox, { vmid, name, kind: 'qemu' }, job.cluster)
       return { guest, config: await proxmox.guestConfig(guest) }
     }
-    const isAsWanted = (config: GuestConfig): boolean =>
-      discIn(config, drive) === to && !(addsToBootOrder && isMissingFromBootOrder(config, drive, to))
+    const isAsWanted = (config: GuestConfig): boolean => {
+      const lacksBootEntry = addsToBootOrder && isMissingFromBootOrder(config, drive, newDisc)
+      return discIn(config, drive) === newDisc && !lacksBootEntry
+    }
+
     await change('change', {
       call: 'PUT /nodes/{node}/qemu/{vmid}/config',
       id: String(vmid),
-      isDone: async () => isAsWanted((await find()).config),
+      isDone: async () => isAsWanted((await readVm()).config),
       send: async () => {
-        const { guest, config } = await find()
-        const now = discIn(config, drive)
-        const isTaken = now === undefined && config[drive] !== undefined
-        if (now !== was || isTaken) {
-          throw new Refused('disc-changed', { vmid, name, drive, now: isTaken ? config[drive]! : shown(now) })
+        const { guest, config } = await readVm()
+        const currentDisc = discIn(config, drive)
+        const holdsOtherDevice = currentDisc === undefined && config[drive] !== undefined
+        if (currentDisc !== oldDisc || holdsOtherDevice) {
+          const now = holdsOtherDevice ? config[drive]! : describeDisc(currentDisc)
+          throw new Refused('disc-changed', { vmid, name, drive, now })
         }
+
         const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
-        await proxmox.updateGuest(guest, { [drive]: `${to},media=cdrom`, boot, digest: config.digest })
+        await proxmox.updateGuest(guest, { [drive]: `${newDisc},media=cdrom`, boot, digest: config.digest })
       },
     })
+
     return step('check', async () => {
-      const { guest, config } = await find()
-      const now = discIn(config, drive)
-      if (!isAsWanted(config))
-        throw new Refused('not-there-after', { what: `${name} (${vmid}) ${drive}: ${shown(to)}` })
+      const { guest, config } = await readVm()
+      if (!isAsWanted(config)) {
+        throw new Refused('not-there-after', { what: `${name} (${vmid}) ${drive}: ${describeDisc(newDisc)}` })
+      }
+
       const pendingKeys = (await proxmox.pendingChanges(guest)).map(({ key }) => key)
-      const waits = pendingKeys.includes(drive)
-      const bootWaits = addsToBootOrder && pendingKeys.includes('boot')
+      const isBootOrderPending = addsToBootOrder && pendingKeys.includes('boot')
       return {
         values: {
           guest: guestTitle({ vmid, name, kind: 'qemu' }),
           drive,
-          now: now === noDisc ? say('isEmpty') : say('has', { disc: to }),
+          now: newDisc === noDisc ? say('isEmpty') : say('has', { disc: newDisc }),
         },
         fields: [
-          { name: say('drive', { drive }), value: `${shown(was)} → ${shown(now)}` },
-          ...optionalField(say('bootOrder'), bootWaits && say('afterStart')),
+          { name: say('drive', { drive }), value: `${describeDisc(oldDisc)} → ${describeDisc(newDisc)}` },
+          ...optionalField(say('bootOrder'), isBootOrderPending && say('afterStart')),
         ],
-        warnings: waits ? [say('waits', { vmid })] : [],
+        warnings: pendingKeys.includes(drive) ? [say('waits', { vmid })] : [],
       }
     })
   },
   async leftovers({ payload: { vmid, name, drive }, proxmox, say }) {
-    const guest = (await proxmox.resources()).guests.find((one) => one.vmid === vmid)
+    const guest = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
     if (!guest) return []
-    const now = discIn(await proxmox.guestConfig(guest), drive) ?? say('noDrive')
-    return [
-      say('left', { guest: guestTitle({ vmid, name, kind: 'qemu' }), drive, now: now === noDisc ? say('empty') : now }),
-    ]
+
+    const disc = discIn(await proxmox.guestConfig(guest), drive) ?? say('noDrive')
+    const now = disc === noDisc ? say('empty') : disc
+    return [say('left', { guest: guestTitle({ vmid, name, kind: 'qemu' }), drive, now })]
   },
 })

@@ -71,11 +71,11 @@ export async function describeGuestNow({
   const values = { guest: guestTitle(payload), vmid: payload.vmid }
   const guest = (await proxmox.resources()).guests.find(({ vmid }) => vmid === payload.vmid)
   if (!guest) return [fill(words.guests.deleted, values)]
+
   const { status, lock } = await proxmox.guestState(guest)
-  return [
-    fill(words.guests.stateNow, { ...values, node: guest.node, status: words.guestStates[status] }),
-    ...(lock === undefined ? [] : [fill(words.guests.stillLocked, { ...values, lock })]),
-  ]
+  const lines = [fill(words.guests.stateNow, { ...values, node: guest.node, status: words.guestStates[status] })]
+  if (lock !== undefined) lines.push(fill(words.guests.stillLocked, { ...values, lock }))
+  return lines
 }
 
 /** A button for a command about one guest, such as `vm start 100`. */

@@ -21,8 +21,11 @@ export interface GuestFacts extends Resources {
 export const isUnnamed = ({ name }: Pick<Guest, 'name'>): boolean => /^(?:VM |CT ?)\d+$/.test(name)
 
 /** What cards call a guest: `VM 100 (web1)`, `CT 101 (dns)`. */
-export const guestTitle = ({ kind, vmid, name }: Pick<Guest, 'kind' | 'vmid' | 'name'>): string =>
-  `${kind === 'qemu' ? 'VM' : 'CT'} ${vmid}${name === '' || name === String(vmid) || isUnnamed({ name }) ? '' : ` (${name})`}`
+export function guestTitle({ kind, vmid, name }: Pick<Guest, 'kind' | 'vmid' | 'name'>): string {
+  const label = `${kind === 'qemu' ? 'VM' : 'CT'} ${vmid}`
+  const hasName = name !== '' && name !== String(vmid) && !isUnnamed({ name })
+  return hasName ? `${label} (${name})` : label
+}
 
 export const toolOf = ({ kind }: Pick<Guest, 'kind'>) => (kind === 'qemu' ? 'qm' : 'pct')
 
@@ -43,17 +46,20 @@ export async function readGuest(
   const resources = await readResources(proxmox, signal)
   const listed = findGuest(resources.guests, given, cluster)
   findNode(resources.nodes, listed.node, cluster)
+
   const [config, state] = await Promise.all([
     proxmox.guestConfig(listed, { signal }),
     proxmox.guestState(listed, { signal }),
   ])
+
   // The list is up to 10 s old.
   const guest = { ...listed, name: state.name || listed.name, template: parseConfig(config).isTemplate }
   refuseOldName(given, { listed: listed.name, current: guest.name }, cluster)
-  const isVm = guest.kind === 'qemu'
-  const sid = `${isVm ? 'vm' : 'ct'}:${guest.vmid}`
-  const isUnique = guestsCalled(resources.guests, guest.name).length === 1 && !/\s|^\d+$/.test(guest.name)
-  const called = isUnique ? guest.name : String(guest.vmid)
+
+  const sid = `${guest.kind === 'qemu' ? 'vm' : 'ct'}:${guest.vmid}`
+  const isNameUnique = guestsCalled(resources.guests, guest.name).length === 1
+  const isNameTypable = !/\s|^\d+$/.test(guest.name)
+  const called = isNameUnique && isNameTypable ? guest.name : String(guest.vmid)
   return { ...resources, guest, config, state, tool: toolOf(guest), sid, called }
 }
 

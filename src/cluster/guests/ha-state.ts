@@ -1,12 +1,21 @@
 import { Refused } from '../../core/errors.ts'
 import { findGuest, readResources } from '../../core/guests/find.ts'
-import type { HaEntry, HaGroup, HaResource, HaRule, ManagerStatus, Proxmox, Resources } from '../../proxmox/port.ts'
+import type {
+  Guest,
+  HaEntry,
+  HaGroup,
+  HaResource,
+  HaRule,
+  ManagerStatus,
+  Proxmox,
+  Resources,
+} from '../../proxmox/port.ts'
 import { guestTitle } from './guest.ts'
 
 /** The HA state and configuration of a cluster, with its nodes, guests and storages. */
 export interface HaSite extends Resources {
   entries: HaEntry[]
-  /** Absent if it cannot be read. */
+  /** Missing if it cannot be read. */
   manager?: ManagerStatus
   managed: HaResource[]
   /** Affinity rules, from Proxmox VE 9. */
@@ -27,7 +36,10 @@ export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaS
       ? proxmox.haRules({ signal }).then((rules) => ({ rules }))
       : proxmox.haGroups({ signal }).then((groups) => ({ groups })),
   ])
-  return { ...resources, entries, managed, ...affinities, ...(manager ? { manager } : {}) }
+
+  const site: HaSite = { ...resources, entries, managed, ...affinities }
+  if (manager) site.manager = manager
+  return site
 }
 
 /** The id of a guest in HA: `vm:100`, `ct:101`. */
@@ -39,23 +51,40 @@ export const kindOfSid = (sid: string): 'qemu' | 'lxc' => (sid.startsWith('ct:')
 /** The VMID in an HA id. */
 export const numberOf = (sid: string): number => Number(sid.slice(sid.indexOf(':') + 1))
 
+interface ManagedGuest {
+  sid: string
+  name: string
+  vmid: number
+  title: string
+  resource: HaResource
+  /** HA may still manage a guest that no longer exists. */
+  guest?: Guest
+}
+
 /**
- * The guest managed by HA that a person named. HA may still manage a guest that no longer exists; `guest` is then absent.
+ * The guest managed by HA that a person named.
  * @throws Refused `ha-not-under`, and as `findGuest`
  */
-export function findManaged(site: HaSite, given: string, cluster: string) {
+export function findManaged(site: HaSite, given: string, cluster: string): ManagedGuest {
   const typed = given.trim().toLowerCase()
-  const byId = site.managed.find(({ sid }) => sid === typed || String(numberOf(sid)) === typed)
-  const guest = byId
-    ? site.guests.find(({ vmid }) => vmid === numberOf(byId.sid))
+  const namedById = site.managed.find(({ sid }) => sid === typed || String(numberOf(sid)) === typed)
+  const guest = namedById
+    ? site.guests.find(({ vmid }) => vmid === numberOf(namedById.sid))
     : findGuest(site.guests, given, cluster)
-  const sid = byId?.sid ?? sidOf(guest!)
-  const resource = byId ?? site.managed.find((one) => one.sid === sid)
-  const name = guest?.name || String(numberOf(sid))
-  if (!resource && guest?.template) throw new Refused('ha-template', { name, guest: guest.vmid })
-  if (!resource) throw new Refused('ha-not-under', { name, guest: numberOf(sid) })
+
+  const sid = namedById?.sid ?? sidOf(guest!)
   const vmid = numberOf(sid)
-  return { sid, name, vmid, title: titleOfSid(sid, name), resource, ...(guest ? { guest } : {}) }
+  const name = guest?.name || String(vmid)
+
+  const resource = namedById ?? site.managed.find((candidate) => candidate.sid === sid)
+  if (!resource) {
+    if (guest?.template) throw new Refused('ha-template', { name, guest: guest.vmid })
+    throw new Refused('ha-not-under', { name, guest: vmid })
+  }
+
+  const managed: ManagedGuest = { sid, name, vmid, title: titleOfSid(sid, name), resource }
+  if (guest) managed.guest = guest
+  return managed
 }
 
 /** `VM 100 (web1)` for `vm:100`. */
@@ -86,24 +115,23 @@ export function refuseFirst(conflicts: readonly { code: string; values: Record<s
 }
 
 /** The guests in a list of names and VMIDs, each once. HA need not manage them. @throws Refused as `findGuest` */
-export const guestsNamed = (site: Pick<HaSite, 'guests'>, text: string, cluster: string) => [
-  ...new Map(
-    text
-      .split(/[\s,;]+/)
-      .filter(Boolean)
-      .map((given) => findGuest(site.guests, given, cluster))
-      .map((guest) => [guest.vmid, guest]),
-  ).values(),
-]
+export function guestsNamed(site: Pick<HaSite, 'guests'>, text: string, cluster: string): Guest[] {
+  const guestsByVmid = new Map<number, Guest>()
+  for (const given of text.split(/[\s,;]+/).filter(Boolean)) {
+    const guest = findGuest(site.guests, given, cluster)
+    guestsByVmid.set(guest.vmid, guest)
+  }
+  return [...guestsByVmid.values()]
+}
 
 /** What a person confirms with a plan about HA: if any of it has changed since, they are asked again. */
 export const haDecidedOn = ({ managed, rules, groups }: HaSite) => ({
-  managed: managed.map(({ digest, ...one }) => one),
-  rules: (rules ?? []).map(({ digest, ...one }) => one),
-  groups: (groups ?? []).map(({ digest, ...one }) => one),
+  managed: managed.map(({ digest, ...resource }) => resource),
+  rules: (rules ?? []).map(({ digest, ...rule }) => rule),
+  groups: (groups ?? []).map(({ digest, ...group }) => group),
 })
 
-/** Whether HA is disarmed, and therefore carries out no request. Undefined: it is armed. */
+/** The state of HA if it is not armed, and therefore carries out no request. */
 export function disarmedState({ entries }: Pick<HaSite, 'entries'>): 'disarmed' | 'disarming' | undefined {
   const state = entries.find(({ type }) => type === 'fencing')?.armedState
   return state === 'disarmed' || state === 'disarming' ? state : undefined

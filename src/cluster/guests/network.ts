@@ -68,30 +68,36 @@ export function nicChanges(
   words: Words,
 ): ConfigChange[] {
   const { config, guest } = facts
-  const number = key.slice('net'.length)
-  const isNewDevice = config[key] === undefined
+  const index = key.slice('net'.length)
   const isVm = guest.kind === 'qemu'
-  const before = parseOptions(config[key] ?? (isVm ? 'virtio' : `name=eth${number},ip=dhcp`))
-  const hasAddress = args.ip !== undefined || args.gateway !== undefined
-  const value = printOptions({
-    ...before,
-    bridge: args.bridge ?? before.bridge ?? defaultBridge,
-    ...(args.vlan !== undefined && { tag: args.vlan || undefined }),
-    ...(args.connected !== undefined && { link_down: args.connected ? undefined : 1 }),
-    ...(hasAddress && !isVm && addressOptions(args, before)),
-  })
-  const describe = (changed: string, to: string) => ({
-    key: changed,
-    value: to,
-    label: changed,
-    before: describeNic(config[changed], words),
-    after: describeNic(to, words),
-  })
-  const card = { ...describe(key, value), isNewDevice }
-  if (!hasAddress || !isVm) return [card]
-  requireCloudInit(facts)
-  const address = parseOptions(config[`ipconfig${number}`])
-  return [card, describe(`ipconfig${number}`, printOptions({ ...address, ...addressOptions(args, address) }))]
+  const setsAddress = args.ip !== undefined || args.gateway !== undefined
+
+  const newCard = isVm ? 'virtio' : `name=eth${index},ip=dhcp`
+  const before = parseOptions(config[key] ?? newCard)
+  const after: NicOptions = { ...before, bridge: args.bridge ?? before.bridge ?? defaultBridge }
+  if (args.vlan !== undefined) after.tag = args.vlan || undefined
+  if (args.connected !== undefined) after.link_down = args.connected ? undefined : 1
+  if (setsAddress && !isVm) Object.assign(after, addressOptions(args, before))
+
+  const changes: ConfigChange[] = [
+    { ...createChange(config, key, after, words), isNewDevice: config[key] === undefined },
+  ]
+
+  // A container has its address in the card, and a VM in a key of cloud-init.
+  if (setsAddress && isVm) {
+    requireCloudInit(facts)
+    const addressKey = `ipconfig${index}`
+    const address = parseOptions(config[addressKey])
+    changes.push(createChange(config, addressKey, { ...address, ...addressOptions(args, address) }, words))
+  }
+  return changes
+}
+
+type NicOptions = Record<string, string | number | undefined>
+
+function createChange(config: GuestConfig, key: string, options: NicOptions, words: Words): ConfigChange {
+  const value = printOptions(options)
+  return { key, value, label: key, before: describeNic(config[key], words), after: describeNic(value, words) }
 }
 
 /** `vmbr0, VLAN 20, 10.0.0.5/24` for the value of `netN` or `ipconfigN`. */
@@ -102,8 +108,11 @@ export function describeNic(value: string | undefined, { guests }: Words): strin
 }
 
 /** The IP addresses that a running guest reports. Undefined if it cannot be asked, such as a VM without a guest agent. */
-export const readAddresses = (proxmox: Proxmox, guest: GuestRef, o?: CallOptions): Promise<string[] | undefined> =>
-  proxmox.guestAddresses(guest, o).catch(() => undefined)
+export const readAddresses = (
+  proxmox: Proxmox,
+  guest: GuestRef,
+  options?: CallOptions,
+): Promise<string[] | undefined> => proxmox.guestAddresses(guest, options).catch(() => undefined)
 
 /** Before Proxmox VE 9 the guest agent needs `VM.Monitor`, which allows much more. Without it the addresses are unknown. */
 export const asksAgent = { path: '/vms/{vmid}', privileges: ['VM.GuestAgent.Audit'], since: 9 } as const

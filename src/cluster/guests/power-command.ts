@@ -6,17 +6,20 @@ import {
   defineCommand,
   type Example,
   type Phrases,
+  type Plan,
   type Risk,
   run,
 } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
 import type { Bilingual } from '../../core/language.ts'
 import { fill } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
 import { optionalField } from '../../core/message.ts'
 import { reads } from '../../core/needs.ts'
 import { formatDuration } from '../../core/time.ts'
 import type { JobRequest, Worker } from '../../core/worker.ts'
 import { decidedOn, type GuestFacts, guestTitle, hasAgent, readGuest, refuseLocked, toolOf } from './guest.ts'
+import type { WithWords } from './guest-command.ts'
 import {
   changesOneOrMany,
   filterText,
@@ -52,6 +55,13 @@ interface PowerOrder {
   force?: boolean | undefined
 }
 
+type PowerWorker = Pick<Worker, 'needs'> & { job(order: PowerOrder): JobRequest }
+
+type PowerContext = WithWords<
+  keyof typeof en.words | Exclude<keyof PowerText, 'summary' | 'args'>,
+  SelectionArgs & { timeout?: number | undefined; force?: boolean | undefined }
+>
+
 interface PowerText {
   summary: string
   args?: { timeout: string; force?: string }
@@ -83,75 +93,95 @@ interface PowerCommand {
  * Defines a command that starts, stops or pauses a guest. It refuses what the guest's state does not allow, shows the plan,
  * and hands the job to `worker`, which is `guest-power`.
  */
-export function powerCommand(
-  worker: Pick<Worker, 'needs'> & { job(order: PowerOrder): JobRequest },
-  { action, bulk, args: more = {}, text, ...definition }: PowerCommand,
-): Command {
+export function powerCommand(worker: PowerWorker, command: PowerCommand): Command {
+  const { action, bulk, args: actionArgs = {}, text, ...definition } = command
+
   // Without `bulk` the guest is required, so the other arguments of a selection are never read.
-  const subject = bulk ? selectionArgs : ({ guest: arg.guest() } as unknown as typeof selectionArgs)
-  return defineCommand({
+  const guestArgs = bulk ? selectionArgs : ({ guest: arg.guest() } as unknown as typeof selectionArgs)
+  const { pools, dependentArguments } = changesOneOrMany
+  const scope = bulk ? { pools, dependentArguments } : { pools: ['guest'] as const }
+
+  const defined = defineCommand({
     ...definition,
-    ...(vmOnly.includes(action) ? {} : { also: ['ct'] }),
+    ...scope,
     role: 'operator',
-    ...(bulk
-      ? { pools: changesOneOrMany.pools, dependentArguments: changesOneOrMany.dependentArguments }
-      : { pools: ['guest'] }),
     needs: [reads.guests, reads.nodes],
     workers: [worker],
-    args: z.object({ ...subject, ...more }),
+    args: z.object({ ...guestArgs, ...actionArgs }),
     positionals: ['guest'],
     text: {
-      en: withShared(text.en, en, bulk && guestsEn.selectionArgs),
-      es: withShared(text.es, es, bulk && guestsEs.selectionArgs),
+      en: mergeSharedTexts(text.en, en, bulk && guestsEn.selectionArgs),
+      es: mergeSharedTexts(text.es, es, bulk && guestsEs.selectionArgs),
     },
-    async plan(context) {
-      const { args, proxmox, cluster, say, services, asker, signal } = context
-      const { labels, guestStates, guests } = services.words[asker.language]
-      const { timeout: seconds, force: isForced } = args as { timeout?: number; force?: boolean }
-      const given = singleGuest(args)
-      if (given === undefined) {
-        return runOnSelection(context, await selectGuests(context), bulk!, {
-          worker: 'guest-power',
-          options: { action, timeoutSeconds: seconds, force: isForced || undefined, maySkip: true },
-          shows: optionalField(
-            say('timeout'),
-            seconds && say(isForced ? 'thenStopped' : 'thenRunningWithoutHa', { seconds }),
-          ),
-          warnings: text.en.warning ? [say('warning', { vmid: filterText(args) })] : [],
-          shell: (guest) => `${toolOf(guest)} ${action} ${guest.vmid}`,
-        })
-      }
-      const facts = await readGuest(proxmox, given, cluster, signal)
+    async plan(planContext) {
+      // The types of `timeout` and `force` are lost, because only some actions have these arguments.
+      const context = planContext as PowerContext
+      const typedGuest = singleGuest(context.args)
+      if (typedGuest === undefined) return planForSelection(context, command)
+
+      const facts = await readGuest(context.proxmox, typedGuest, context.cluster, context.signal)
       refuseImpossible(action, facts)
-      const { guest, state } = facts
-      const { name, vmid, node, kind } = guest
-      // HA always stops a guest hard when the timeout ends.
-      const force = isForced || (action === 'shutdown' && state.haManaged)
-      const [before, after] = [guestStates[state.status], guestStates[stateAfter[action]]]
-      return run(worker.job({ vmid, kind, name, action, timeoutSeconds: seconds, force: force || undefined }), {
-        title: say('title', { guest: guestTitle(guest) }),
-        running: say('running', { guest: guestTitle(guest) }),
-        node,
-        shows: [
-          { name: labels.node, value: node },
-          { name: labels.status, value: before === after ? before : `${before} → ${after}` },
-          ...(state.uptime > 0 ? [{ name: labels.uptime, value: formatDuration(state.uptime) }] : []),
-          ...(seconds === undefined
-            ? []
-            : [{ name: say('timeout'), value: say(force ? 'thenStopped' : 'thenRunning', { seconds }) }]),
-        ],
-        warnings: [
-          ...(seconds === undefined || hasAgent(facts) ? [] : [say('noAgent')]),
-          ...(text.en.warning ? [say('warning', { vmid })] : []),
-          ...(text.en.underHa && state.haManaged ? [say('underHa', { name, vmid })] : []),
-        ],
-        explain: {
-          shell: [shellLine(action, facts, { seconds, force })],
-          clicks: [fill(guests.clickSelect, { vmid, name, node }), say('click')],
-        },
-        state: decidedOn(facts),
-      })
+      return planForGuest(context, command, facts, worker)
     },
+  })
+  if (!vmOnly.includes(action)) defined.also = ['ct']
+  return defined
+}
+
+async function planForSelection(context: PowerContext, { action, bulk, text }: PowerCommand): Promise<Plan> {
+  const { args, say } = context
+  const { timeout: seconds, force } = args
+  const afterTimeout = force ? 'thenStopped' : 'thenRunningWithoutHa'
+
+  return runOnSelection(context, await selectGuests(context), bulk!, {
+    worker: 'guest-power',
+    options: { action, timeoutSeconds: seconds, force: force || undefined, maySkip: true },
+    shows: optionalField(say('timeout'), seconds && say(afterTimeout, { seconds })),
+    warnings: text.en.warning ? [say('warning', { vmid: filterText(args) })] : [],
+    shell: (guest) => `${toolOf(guest)} ${action} ${guest.vmid}`,
+  })
+}
+
+function planForGuest(
+  { args, say, services, asker }: PowerContext,
+  { action, text }: PowerCommand,
+  facts: GuestFacts,
+  worker: PowerWorker,
+): Plan {
+  const { labels, guestStates, guests } = services.words[asker.language]
+  const { guest, state } = facts
+  const { name, vmid, node, kind } = guest
+  const seconds = args.timeout
+  // HA always stops a guest hard when the timeout ends.
+  const force = args.force || (action === 'shutdown' && state.haManaged)
+
+  const before = guestStates[state.status]
+  const after = guestStates[stateAfter[action]]
+  const shows: Field[] = [
+    { name: labels.node, value: node },
+    { name: labels.status, value: before === after ? before : `${before} → ${after}` },
+  ]
+  if (state.uptime > 0) shows.push({ name: labels.uptime, value: formatDuration(state.uptime) })
+  if (seconds !== undefined) {
+    shows.push({ name: say('timeout'), value: say(force ? 'thenStopped' : 'thenRunning', { seconds }) })
+  }
+
+  const warnings: string[] = []
+  if (seconds !== undefined && !hasAgent(facts)) warnings.push(say('noAgent'))
+  if (text.en.warning) warnings.push(say('warning', { vmid }))
+  if (text.en.underHa && state.haManaged) warnings.push(say('underHa', { name, vmid }))
+
+  return run(worker.job({ vmid, kind, name, action, timeoutSeconds: seconds, force: force || undefined }), {
+    title: say('title', { guest: guestTitle(guest) }),
+    running: say('running', { guest: guestTitle(guest) }),
+    node,
+    shows,
+    warnings,
+    explain: {
+      shell: [buildShellLine(action, facts, { seconds, force })],
+      clicks: [fill(guests.clickSelect, { vmid, name, node }), say('click')],
+    },
+    state: decidedOn(facts),
   })
 }
 
@@ -163,18 +193,20 @@ function refuseImpossible(action: PowerAction, facts: GuestFacts): void {
   const isPaused = status === 'paused' || status === 'suspended'
   // In an unknown state anything is tried: the VM may hang in an I/O error.
   const isRunning = !isPaused && status !== 'stopped' && status !== 'unknown'
+
   if (guest.kind === 'lxc' && vmOnly.includes(action)) throw new Refused('is-container', { name, vmid })
   if (guest.template) throw new Refused('is-template', { name, called })
   if (status === 'stopped' && action !== 'start') throw new Refused('not-running', { vmid })
   if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw new Refused('is-paused', { name, vmid })
   if (isRunning && ['start', 'resume'].includes(action)) throw new Refused('already-running', { vmid })
+
   // A VM that was suspended to disk keeps that lock until it is started.
   if (action !== 'start' || config.lock !== 'suspended') refuseLocked(facts)
   if (action === 'start' && guest.haState === 'error') throw new Refused('ha-error-first', { name, guest: vmid })
 }
 
 /** The same by hand, in a shell on the node of the guest. */
-function shellLine(
+function buildShellLine(
   action: PowerAction,
   { guest, state, tool, sid }: GuestFacts,
   { seconds, force }: { seconds: number | undefined; force: boolean | undefined },
@@ -182,12 +214,13 @@ function shellLine(
   const isStop = action === 'stop' || action === 'shutdown'
   if (state.haManaged && isStop) return `ha-manager crm-command stop ${sid} ${seconds ?? 0}`
   if (state.haManaged && action === 'start') return `ha-manager set ${sid} --state started`
+
   const options = seconds === undefined ? '' : ` --timeout ${seconds}${force ? ' --forceStop 1' : ''}`
   return `${tool} ${action} ${guest.vmid}${options}   # ${guest.node}`
 }
 
 /** The words of one command together with those that all power commands share. */
-function withShared(
+function mergeSharedTexts(
   { summary, args, ...words }: PowerText,
   shared: typeof en | typeof es,
   selection: object | undefined,

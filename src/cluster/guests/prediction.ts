@@ -9,7 +9,7 @@ import { type HaSite, readHa, sidOf } from './ha-state.ts'
 export interface SiteLook extends StartFacts {
   ha: HaSite
   status: ClusterStatus
-  /** Absent if corosync.conf cannot be read. */
+  /** Missing if corosync.conf cannot be read. */
   votes?: Votes[]
   qdevice: Qdevice
   options?: ClusterOptions
@@ -17,10 +17,10 @@ export interface SiteLook extends StartFacts {
   configs: ReadonlyMap<number, GuestConfig>
 }
 
-/** Reads the cluster in ten requests, and the configuration of each guest that `wanted` selects in one more. */
+/** Reads the cluster in ten requests, and the configuration of each guest that `needsConfig` selects in one more. */
 export async function readSite(
   proxmox: Proxmox,
-  wanted: (guest: Guest, isManaged: boolean) => boolean,
+  needsConfig: (guest: Guest, isManaged: boolean) => boolean,
   signal: AbortSignal,
 ): Promise<SiteLook> {
   const [ha, status, votes, qdevice, options] = await Promise.all([
@@ -30,22 +30,20 @@ export async function readSite(
     proxmox.qdevice({ signal }).catch(() => ({})),
     proxmox.clusterOptions({ signal }).catch(() => undefined),
   ])
-  const managed = new Set(ha.managed.map(({ sid }) => sid))
-  const asked = ha.guests.filter((guest) => wanted(guest, managed.has(sidOf(guest))))
+
+  const managedSids = new Set(ha.managed.map(({ sid }) => sid))
+  const guests = ha.guests.filter((guest) => needsConfig(guest, managedSids.has(sidOf(guest))))
   const configs = new Map<number, GuestConfig>()
-  await requestEach(asked, async (guest) => {
+  await requestEach(guests, async (guest) => {
     const config = await proxmox.guestConfig(guest, { signal }).catch(() => undefined)
     if (config) configs.set(guest.vmid, config)
   })
-  return {
-    ha,
-    status,
-    qdevice,
-    ...(await readStartFacts(proxmox, [...configs.values()], signal)),
-    configs,
-    ...(votes ? { votes } : {}),
-    ...(options ? { options } : {}),
-  }
+  const startFacts = await readStartFacts(proxmox, [...configs.values()], signal)
+
+  const site: SiteLook = { ha, status, qdevice, ...startFacts, configs }
+  if (votes) site.votes = votes
+  if (options) site.options = options
+  return site
 }
 
 /** What is predicted for one guest, as `ha/impact.ts` computes it. */
@@ -62,7 +60,7 @@ interface Prediction {
   replica?: keyof Words['ha']['impact']['replicas']
 }
 
-/** `pve2`, or `pve2 or pve3` if the target is open. Empty: there is none. */
+/** `pve2`, or `pve2 or pve3` if HA may choose either. The text is empty if there is no target. */
 export const describeTarget = (
   { to, possibleTargets = [] }: { to?: string | undefined; possibleTargets?: readonly string[] | undefined },
   words: Words,
@@ -73,12 +71,13 @@ export function describePrediction(prediction: Prediction, words: Words): [then:
   const { outcomes, predictions, tight, homeAgain, replicas, blocksShutdown } = words.ha.impact
   const to = describeTarget(prediction, words) || (prediction.values.to ?? '')
   const values = { ...prediction.values, node: prediction.from, to, home: prediction.home ?? '' }
-  const then = [
-    fill(prediction.blocksShutdown ? blocksShutdown : outcomes[prediction.outcome], values),
-    ...(prediction.home === undefined ? [] : [fill(homeAgain, values)]),
-    ...(prediction.tight ? [fill(tight, values)] : []),
-  ]
-  const why = [fill(predictions[prediction.code], values)]
-  if (prediction.replica) why.push(replicas[prediction.replica])
-  return [then.join('; '), why.join(' ')]
+
+  const consequences = [fill(prediction.blocksShutdown ? blocksShutdown : outcomes[prediction.outcome], values)]
+  if (prediction.home !== undefined) consequences.push(fill(homeAgain, values))
+  if (prediction.tight) consequences.push(fill(tight, values))
+
+  const reasons = [fill(predictions[prediction.code], values)]
+  if (prediction.replica) reasons.push(replicas[prediction.replica])
+
+  return [consequences.join('; '), reasons.join(' ')]
 }

@@ -9,7 +9,7 @@ import type { JobRequest } from '../../core/worker.ts'
 import type { Guest, Resources } from '../../proxmox/port.ts'
 import { parseList } from './config/grammar.ts'
 import { guestTitle } from './guest.ts'
-import { changesGuest, type GuestPlan, type WithWords } from './guest-command.ts'
+import { changesGuest, type GuestPlan, type PlanDetails, type WithWords } from './guest-command.ts'
 import { GuestId, idOf } from './guest-job.ts'
 import { someNode } from './ha-state.ts'
 
@@ -67,10 +67,12 @@ export async function selectGuests({
   const resources = await readResources(proxmox, signal)
   const node = args.node && findAnyNode(resources.nodes, args.node, cluster).name
   const group = path.startsWith('ct ') ? 'ct' : 'vm'
+
   const candidates = resources.guests.filter(({ kind }) => kind === 'lxc' || group === 'vm')
   // For somebody who is limited to pools, guests outside of them do not exist.
   const visible = candidates.filter(({ pool = '' }) => asker.pools?.includes(pool) ?? true)
   refuseUnselectable(parseList(args.vmids), visible, group)
+
   const guests = candidates.filter((guest) => !guest.template && matchesFilters(guest, { ...args, node }))
   if (guests.length === 0) throw new Refused('nothing-selected', { filter: filterText(args) })
   return { ...resources, guests }
@@ -92,7 +94,7 @@ export const matchesFilters = (
   (node === undefined || guest.node === node) &&
   (vmids === undefined || parseList(vmids).includes(String(guest.vmid))) &&
   (pool === undefined || guest.pool === pool) &&
-  (tag === undefined || guest.tags.some((one) => one.toLowerCase() === tag.toLowerCase()))
+  (tag === undefined || guest.tags.some((guestTag) => guestTag.toLowerCase() === tag.toLowerCase()))
 
 /** The payload of the worker `guest-bulk`. */
 export const BulkOrder = z.object({
@@ -115,17 +117,17 @@ export function runOnSelection(
   const { guests } = selected
   const { worker, options, shows = [], warnings = [] } = plan
   const words = services.words[asker.language]
-  const many = fill(words.guests.selected, {
-    count: guests.length,
-    filter: filterText({ ...args, node: args.node && spellNodeName(selected.nodes, args.node) }).replace(
-      /^(.{60}).+/,
-      '$1…',
-    ),
-  })
-  const values = { ...plan.values, guest: guests.length === 1 ? guestTitle(guests[0]!) : many }
+
+  const node = args.node && spellNodeName(selected.nodes, args.node)
+  const shortFilter = filterText({ ...args, node }).replace(/^(.{60}).+/, '$1…')
+  const selectionTitle = fill(words.guests.selected, { count: guests.length, filter: shortFilter })
+  const values = { ...plan.values, guest: guests.length === 1 ? guestTitle(guests[0]!) : selectionTitle }
   const title = say('title', values)
+
   const parallelCount = args.parallel ?? args.limit ?? defaultParallelCount
-  return run(bulk.job({ worker, options, guests: guests.map(idOf), limit: parallelCount, title }), {
+  const job = bulk.job({ worker, options, guests: guests.map(idOf), limit: parallelCount, title })
+
+  const details: PlanDetails = {
     title,
     running: say('running', values),
     node: someNode(selected),
@@ -135,21 +137,24 @@ export function runOnSelection(
       ...shows,
     ],
     warnings,
-    ...(plan.risk && { risk: plan.risk }),
     explain: {
-      shell: guests.slice(0, mostNamed).map((guest) => `${plan.shell(guest)}   # ${guest.node}`),
+      shell: guests.slice(0, maxNamedGuests).map((guest) => `${plan.shell(guest)}   # ${guest.node}`),
       clicks: [words.guests.clickEach, say('click', values)],
     },
-  })
+  }
+  if (plan.risk) details.risk = plan.risk
+  return run(job, details)
 }
 
-const mostNamed = 30
+const maxNamedGuests = 30
 
 /** `web1, web2 and 12 more` */
 export function listNames(guests: readonly { name: string }[], words: Words): string {
   const names = guests
-    .slice(0, mostNamed)
+    .slice(0, maxNamedGuests)
     .map(({ name }) => name)
     .join(', ')
-  return guests.length > mostNamed ? fill(words.guests.andMore, { names, count: guests.length - mostNamed }) : names
+  return guests.length > maxNamedGuests
+    ? fill(words.guests.andMore, { names, count: guests.length - maxNamedGuests })
+    : names
 }

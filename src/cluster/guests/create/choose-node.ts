@@ -8,7 +8,7 @@ import { type ClosedNodes, openFirst, refuseClosedChoice } from './closed-nodes.
 interface Requirements {
   cores: number
   memoryBytes: number
-  /** Absent: any storage for disk images. */
+  /** By default any storage for disk images will do. */
   storage?: string | undefined
   /** File name or volume id. */
   iso?: string | undefined
@@ -27,10 +27,16 @@ export async function chooseNode(
   { given, cluster, closed }: { given: string | undefined; cluster: string; closed: ClosedNodes },
 ): Promise<{ node: Node; iso?: Iso }> {
   const online = resources.nodes.filter(({ status }) => status === 'online')
-  const candidates =
-    given === undefined
-      ? openFirst(reachingStorage(largeEnough(online, required, cluster), resources.storages, required.storage), closed)
-      : [refuseTooSmall(findNode(resources.nodes, given, cluster), online, required, closed)]
+  let candidates: Node[]
+  if (given === undefined) {
+    const largeEnough = listLargeEnough(online, required, cluster)
+    candidates = openFirst(keepReachingStorage(largeEnough, resources.storages, required.storage), closed)
+  } else {
+    const named = findNode(resources.nodes, given, cluster)
+    refuseTooSmall(named, online, required, closed)
+    candidates = [named]
+  }
+
   const [best] = candidates
   if (!best) throw new Refused('no-online-node', { cluster })
 
@@ -44,10 +50,10 @@ export async function chooseNode(
 export const isLargeEnough = ({ cpus, maxMemory }: Node, { cores, memoryBytes }: Requirements) =>
   maxMemory === 0 || (cpus >= cores && maxMemory >= memoryBytes)
 
-const largest = (nodes: readonly Node[]) =>
+const findLargest = (nodes: readonly Node[]) =>
   nodes.toSorted((a, b) => b.maxMemory - a.maxMemory || b.cpus - a.cpus || a.name.localeCompare(b.name))[0]
 
-const sizes = (node: Node, { cores, memoryBytes }: Requirements) => ({
+const describeSizes = (node: Node, { cores, memoryBytes }: Requirements) => ({
   node: node.name,
   cores: node.cpus,
   memoryBytes: node.maxMemory,
@@ -56,25 +62,28 @@ const sizes = (node: Node, { cores, memoryBytes }: Requirements) => ({
 })
 
 /** The nodes that are large enough, sorted by free memory. */
-function largeEnough(online: readonly Node[], required: Requirements, cluster: string): Node[] {
-  const biggest = largest(online)
+function listLargeEnough(online: readonly Node[], required: Requirements, cluster: string): Node[] {
+  const biggest = findLargest(online)
   if (!biggest) throw new Refused('no-online-node', { cluster })
+
   const fitting = online.filter((node) => isLargeEnough(node, required))
-  if (fitting.length === 0) throw new Refused('no-node-large-enough', sizes(biggest, required))
-  const free = ({ maxMemory, memory }: Node) => maxMemory - memory
-  return fitting.sort((a, b) => free(b) - free(a) || a.name.localeCompare(b.name))
+  if (fitting.length === 0) throw new Refused('no-node-large-enough', describeSizes(biggest, required))
+
+  const freeBytes = ({ maxMemory, memory }: Node) => maxMemory - memory
+  return fitting.sort((a, b) => freeBytes(b) - freeBytes(a) || a.name.localeCompare(b.name))
 }
 
-function refuseTooSmall(node: Node, online: readonly Node[], required: Requirements, closed: ClosedNodes): Node {
-  if (isLargeEnough(node, required)) return node
-  const fitting = online.filter((one) => isLargeEnough(one, required))
-  const other = largest(fitting.filter(({ name }) => !closed.has(name))) ?? largest(fitting)
-  if (other) throw new Refused('node-too-small', { ...sizes(node, required), other: other.name })
-  throw new Refused('no-node-large-enough', sizes(largest(online) ?? node, required))
+function refuseTooSmall(node: Node, online: readonly Node[], required: Requirements, closed: ClosedNodes): void {
+  if (isLargeEnough(node, required)) return
+
+  const fitting = online.filter((other) => isLargeEnough(other, required))
+  const suggested = findLargest(fitting.filter(({ name }) => !closed.has(name))) ?? findLargest(fitting)
+  if (suggested) throw new Refused('node-too-small', { ...describeSizes(node, required), other: suggested.name })
+  throw new Refused('no-node-large-enough', describeSizes(findLargest(online) ?? node, required))
 }
 
 /** If no node can reach the storage, all are returned: the later check of the storage explains the reason. */
-function reachingStorage(nodes: Node[], storages: StorageOnNode[], wanted: string | undefined): Node[] {
+function keepReachingStorage(nodes: Node[], storages: StorageOnNode[], wanted: string | undefined): Node[] {
   const usable = storages.filter(
     ({ storage, content, status }) =>
       status === 'available' &&
@@ -95,9 +104,12 @@ async function findWithIso(
   const [best] = candidates as [Node]
   const images = await isosOn(proxmox, storages, best.name)
   if (images.some((image) => isIsoNamed(image, given))) return { node: best, iso: findIso(images, given, best.name) }
+
   const reaching = await nodesWithIso(proxmox, storages, given)
   const node = candidates.find(({ name }) => reaching.includes(name))
   if (node) return { node, iso: findIso(await isosOn(proxmox, storages, node.name), given, node.name) }
+
+  // No candidate has the image. If no other node has it either, `findIso` reports that.
   const [first] = reaching
   if (first === undefined) return { node: best, iso: findIso(images, given, best.name) }
   throw new Refused('iso-elsewhere', { given, node: best.name, nodes: reaching.join(', '), first })

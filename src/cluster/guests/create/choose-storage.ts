@@ -2,13 +2,20 @@ import { Refused } from '../../../core/errors.ts'
 import type { GuestRef, StorageOnNode } from '../../../proxmox/port.ts'
 import { snapshotSupport } from '../../storage/storage-features.ts'
 
+/** A storage can be named by itself or as part of the disk (`local-lvm:32`). */
+interface NewDisk {
+  kind?: GuestRef['kind']
+  storage?: string | undefined
+  disk: { storage?: string; bytes: number }
+}
+
 /** Names of storages are compared without regard to case, as people type them. */
 export const findStorage = (
   storages: readonly StorageOnNode[],
   node: string,
   given: string,
 ): StorageOnNode | undefined =>
-  storages.find((one) => one.node === node && one.storage.toLowerCase() === given.toLowerCase())
+  storages.find((entry) => entry.node === node && entry.storage.toLowerCase() === given.toLowerCase())
 
 /** The content type of the storages that can hold disks of this kind of guest. */
 export const diskContent = (kind: GuestRef['kind'] = 'qemu') => (kind === 'qemu' ? 'images' : 'rootdir')
@@ -16,7 +23,7 @@ export const diskContent = (kind: GuestRef['kind'] = 'qemu') => (kind === 'qemu'
 /** The available storages of a node that take this content type, shared ones first. */
 export const storagesFor = (storages: readonly StorageOnNode[], node: string, content: string): StorageOnNode[] =>
   storages
-    .filter((one) => one.node === node && one.status === 'available' && one.content.includes(content))
+    .filter((entry) => entry.node === node && entry.status === 'available' && entry.content.includes(content))
     .sort((a, b) => Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage))
 
 /** @throws Refused `not-for-images`, `too-little-space`. While its size is unknown, a storage is not refused. */
@@ -38,7 +45,7 @@ function suggestStorage(
   needBytes: number,
 ): StorageOnNode | undefined {
   const [first] = usable
-  const withRoom = usable.filter((one) => one.shared === first?.shared && freeBytesOn(one) >= needBytes)
+  const withRoom = usable.filter((entry) => entry.shared === first?.shared && freeBytesOn(entry) >= needBytes)
   const takesSnapshots = ({ type }: StorageOnNode): boolean =>
     snapshotSupport(type) === 'always' || (snapshotSupport(type) === 'qcow2' && kind === 'qemu')
 
@@ -52,22 +59,23 @@ function suggestStorage(
 export function chooseStorage(
   storages: readonly StorageOnNode[],
   node: string,
-  {
-    kind,
-    storage,
-    disk,
-  }: { kind?: GuestRef['kind']; storage?: string | undefined; disk: { storage?: string; bytes: number } },
+  { kind, storage, disk }: NewDisk,
 ): StorageOnNode {
-  if (disk.storage !== undefined && storage !== undefined && disk.storage !== storage) {
-    throw new Refused('two-storages', { inDisk: disk.storage, given: storage })
-  }
-  const here = storages.filter((one) => one.node === node)
+  const namesTwoStorages = disk.storage !== undefined && storage !== undefined && disk.storage !== storage
+  if (namesTwoStorages) throw new Refused('two-storages', { inDisk: disk.storage, given: storage })
+
   const given = disk.storage ?? storage
-  const best = suggestStorage(storagesFor(here, node, diskContent(kind)), kind ?? 'qemu', disk.bytes)
-  const chosen = given === undefined ? best : findStorage(here, node, given)
-  if (!chosen && given === undefined) throw new Refused('no-images-storage', { node })
-  if (!chosen)
-    throw new Refused('unknown-storage', { given, node, storages: here.map((one) => one.storage).join(', ') })
+  const chosen =
+    given === undefined
+      ? suggestStorage(storagesFor(storages, node, diskContent(kind)), kind ?? 'qemu', disk.bytes)
+      : findStorage(storages, node, given)
+
+  if (!chosen) {
+    if (given === undefined) throw new Refused('no-images-storage', { node })
+    const names = storages.filter((entry) => entry.node === node).map((entry) => entry.storage)
+    throw new Refused('unknown-storage', { given, node, storages: names.join(', ') })
+  }
+
   refuseUnfitStorage(chosen, disk.bytes, kind)
   return chosen
 }

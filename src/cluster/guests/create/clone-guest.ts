@@ -16,7 +16,7 @@ export const CloneOrder = z.object({
   /** The node of the clone. */
   node: z.string(),
   full: z.boolean(),
-  /** Storage for the disks of a full clone. Absent: each disk stays on the storage of its original. */
+  /** Storage for the disks of a full clone. By default each disk stays on the storage of its original. */
   storage: z.string().optional(),
   format: z.literal('qcow2').optional(),
   vmid: z.int().min(100).optional(),
@@ -46,28 +46,31 @@ type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', CloneOrder>
 export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
   const { payload, proxmox, step, effect, follow, job } = context
   const { name, node, kind = 'qemu' } = payload
+
   const from = await step('find', async () => {
     const { guests } = await proxmox.resources()
     return { node: findGuest(guests, String(payload.source), job.cluster).node }
   })
   const source = { node: from.node, kind, vmid: payload.source }
+
   const description = withExpiry(markOf(job.id), expiryOf(context))
   const choose = async (round: number) => ({
     vmid: (await findStartedClone(context, from.node)) ?? (await chooseVmid(context, payload.vmid, round)),
     node,
   })
+
   return retryTakenVmid(
     context,
     (round) => step('choose', () => choose(round), round),
     async ({ vmid }, round) => {
-      const look = {
+      const cloneTask = {
         node: from.node,
         types: [taskType(source, 'clone')],
         id: String(payload.source),
-        isOurs: (task: { upid: string; running: boolean }) => isMine(context, from.node, vmid, task),
+        isOurs: (task: { upid: string; running: boolean }) => createsChosenVmid(context, from.node, vmid, task),
         send: () => proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, from.node) }),
       }
-      await follow('clone', await effect('clone', look, round))
+      await follow('clone', await effect('clone', cloneTask, round))
       await step('check', () => checkNewGuest(context, { node, kind, vmid, name }), round)
       return { node, kind, vmid }
     },
@@ -85,7 +88,7 @@ export const cloneOptions = (order: CloneOrder, sourceNode: string): Params => (
 })
 
 /** The new VMID according to the log of a clone task: newer versions name it, in older ones only the new disks do. */
-async function newVmidIn(proxmox: Proxmox, upid: string, source: number): Promise<number | undefined> {
+async function readNewVmidFromLog(proxmox: Proxmox, upid: string, source: number): Promise<number | undefined> {
   const { lines } = await proxmox.taskLog(upid, { start: 0, limit: 50 })
   for (const line of lines) {
     const named = /\bwith ID (\d+)/.exec(line)?.[1]
@@ -97,20 +100,22 @@ async function newVmidIn(proxmox: Proxmox, upid: string, source: number): Promis
   return undefined
 }
 
-const clonesOfSource = ({ payload, proxmox, job }: CloneContext, node: string): Promise<Task[]> =>
-  listOwnTasks(proxmox, node, {
+function listCloneTasks({ payload, proxmox, job }: CloneContext, node: string): Promise<Task[]> {
+  const filter: Parameters<typeof listOwnTasks>[2] = {
     typefilter: taskType({ kind: payload.kind ?? 'qemu' }, 'clone'),
     vmid: payload.source,
-    // The order carries the time of one node, which says nothing about the clocks of others.
-    ...(job.ordered.node === node ? { since: Math.floor(job.ordered.at) } : {}),
-  })
+  }
+  // The job was dated by the clock of one node, which says nothing about the clocks of others.
+  if (job.ordered.node === node) filter.since = Math.floor(job.ordered.at)
+  return listOwnTasks(proxmox, node, filter)
+}
 
 /** The VMID of a clone that this job started before Redis lost its state. */
 async function findStartedClone(context: CloneContext, from: string): Promise<number | undefined> {
   const { payload, proxmox, job, claim } = context
   if (!job.mayHaveActed) return undefined
-  for (const task of await clonesOfSource(context, from)) {
-    const vmid = await newVmidOf(context, { upid: task.upid, running: task.endtime === undefined })
+  for (const task of await listCloneTasks(context, from)) {
+    const vmid = await waitForNewVmid(context, { upid: task.upid, running: task.endtime === undefined })
     if (vmid === undefined) continue
     if (await isCreatedBy(proxmox, { node: payload.node, kind: payload.kind ?? 'qemu', vmid }, job.id)) return vmid
     // A running clone has no description yet. If another job has claimed the VMID, the clone is that job's.
@@ -120,24 +125,25 @@ async function findStartedClone(context: CloneContext, from: string): Promise<nu
 }
 
 /** The new VMID of a clone task. Waits up to 5 s if the task is running and has logged nothing yet. */
-async function newVmidOf({ payload, proxmox, until }: CloneContext, task: { upid: string; running: boolean }) {
-  const look = () => newVmidIn(proxmox, task.upid, payload.source)
-  return task.running ? until(look, { everyMs: 500, withinMs: 5000 }) : look()
+async function waitForNewVmid({ payload, proxmox, until }: CloneContext, task: { upid: string; running: boolean }) {
+  const readVmid = () => readNewVmidFromLog(proxmox, task.upid, payload.source)
+  return task.running ? until(readVmid, { everyMs: 500, withinMs: 5000 }) : readVmid()
 }
 
 /** Whether a clone task of this source creates the VMID that this job has chosen. */
-async function isMine(
+async function createsChosenVmid(
   context: CloneContext,
   from: string,
   vmid: number,
   { upid, running }: { upid: string; running: boolean },
 ): Promise<boolean> {
   const { payload, proxmox } = context
-  const named = await newVmidOf(context, { upid, running })
+  const named = await waitForNewVmid(context, { upid, running })
   if (named !== undefined) return named === vmid
+
   const unclear: string[] = []
-  for (const task of await clonesOfSource(context, from)) {
-    if ((await newVmidIn(proxmox, task.upid, payload.source)) === undefined) unclear.push(task.upid)
+  for (const task of await listCloneTasks(context, from)) {
+    if ((await readNewVmidFromLog(proxmox, task.upid, payload.source)) === undefined) unclear.push(task.upid)
   }
   // If only this task has an unclear log, it must be ours. Following a wrong task is better than cloning twice.
   return unclear.length === 1 && unclear[0] === upid

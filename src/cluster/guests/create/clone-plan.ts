@@ -46,13 +46,17 @@ export async function planClone(
   const words = services.words[asker.language]
   const { guest } = source
   const { name, vmid, pool } = wanted
+
   refuseLocked(source)
   refuseNodePaths(source)
   const full = isFullClone(source, wanted)
   const node = findNode(source.nodes, wanted.node, cluster).name
   if (node !== guest.node) refuseOtherNode(source, { ...wanted, node })
+
   const targets = findTargetStorages(source, node, wanted.storage)
-  if (full) for (const { storage, disks } of targets) refuseUnfitStorage(storage, sizeOf(disks), guest.kind)
+  if (full) {
+    for (const { storage, disks } of targets) refuseUnfitStorage(storage, sumBytes(disks), guest.kind)
+  }
   await refuseTakenVmid(proxmox, vmid, signal)
 
   const storages = targets.map(({ storage }) => storage)
@@ -62,7 +66,7 @@ export async function planClone(
   const isOnImageFiles = storages.length > 0 && storages.every(({ type }) => snapshotSupport(type) === 'qcow2')
   if (full && guest.kind === 'qemu' && isOnImageFiles) order.format = 'qcow2'
 
-  const namesakes = warnOfNamesakes(source.guests, name, words)
+  const nameWarnings = warnOfNamesakes(source.guests, name, words)
   const plan: PlannedClone['plan'] = {
     node: guest.node,
     shows: [
@@ -71,16 +75,17 @@ export async function planClone(
       { name: words.labels.node, value: node },
       { name: words.newGuest.clone, value: full ? words.newGuest.full : words.newGuest.linked },
       ...optionalField(words.labels.storage, storages.map(({ storage }) => storage).join(', ')),
-      ...optionalField(words.newGuest.copies, full && formatSize(sizeOf(parseConfig(source.config).disks))),
+      ...optionalField(words.newGuest.copies, full && formatSize(sumBytes(parseConfig(source.config).disks))),
       ...optionalField('Pool', pool),
     ],
     warnings: [
-      ...namesakes,
+      ...nameWarnings,
       ...warnOfClosedNode(node, closed, words),
       ...storages.filter(({ shared }) => !shared).map(({ storage }) => fill(words.guests.notShared, { storage })),
     ],
   }
-  if (namesakes.length > 0) plan.risk = 'endangers'
+  if (nameWarnings.length > 0) plan.risk = 'endangers'
+
   const options = shellOptions(cloneOptions(order, guest.node))
   return {
     order,
@@ -91,7 +96,7 @@ export async function planClone(
 
 /** The nodes on which Proxmox can create a clone: others than that of the source only if all storages are shared with them. */
 export function nodesForClone(source: GuestFacts, givenStorage: string | undefined): GuestFacts['nodes'] {
-  const names = [...storagesOfDrives(source), givenStorage].filter((name) => name !== undefined)
+  const names = [...listStoragesOfDrives(source), givenStorage].filter((name) => name !== undefined)
   const canUse = (node: string, name: string): boolean => {
     const storage = findStorage(source.storages, node, name)
     return storage?.shared === true && storage.status === 'available'
@@ -102,7 +107,7 @@ export function nodesForClone(source: GuestFacts, givenStorage: string | undefin
 }
 
 /** An inserted disc counts too. Unused disks are not cloned. */
-const storagesOfDrives = ({ config }: GuestFacts): string[] =>
+const listStoragesOfDrives = ({ config }: GuestFacts): string[] =>
   parseConfig(config).drives.flatMap((drive) =>
     'storage' in drive && drive.kind !== 'unused' ? (drive.storage ?? []) : [],
   )
@@ -115,20 +120,23 @@ function refuseNodePaths({ config, called }: GuestFacts): void {
 /** A template gets a linked clone where that works. @throws Refused if one was asked for and is not possible */
 function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: WantedClone): boolean {
   if (wanted.full === true) return true
-  const withoutLinks = parseConfig(config)
+
+  const unlinkable = parseConfig(config)
     .disks.flatMap(({ storage }) => findStorage(storages, guest.node, storage) ?? [])
     .find(({ type }) => refusesLinks(type, guest.kind))
-  if (wanted.full === undefined) return !guest.template || withoutLinks !== undefined || wanted.storage !== undefined
+  if (wanted.full === undefined) return !guest.template || unlinkable !== undefined || wanted.storage !== undefined
+
+  // A linked clone was asked for.
   const values = { source: called, new: wanted.name }
   if (!guest.template) throw new Refused('not-a-template', values)
   if (wanted.storage !== undefined) throw new Refused('linked-stays', { ...values, storage: wanted.storage })
-  if (withoutLinks) throw new Refused('no-links', { ...values, storage: withoutLinks.storage, type: withoutLinks.type })
+  if (unlinkable) throw new Refused('no-links', { ...values, storage: unlinkable.storage, type: unlinkable.type })
   return false
 }
 
 function refuseOtherNode(source: GuestFacts, { name, node, storage }: WantedClone): void {
   const from = source.guest.node
-  const local = storagesOfDrives(source).find((one) => findStorage(source.storages, from, one)?.shared === false)
+  const local = listStoragesOfDrives(source).find((used) => findStorage(source.storages, from, used)?.shared === false)
   if (local) throw new Refused('source-is-local', { source: source.called, from, new: name, storage: local })
   if (storage !== undefined && findStorage(source.storages, node, storage)?.shared === false) {
     throw new Refused('clone-to-local-storage', { storage, node })
@@ -142,12 +150,12 @@ function findTargetStorages(
   given: string | undefined,
 ): { storage: StorageOnNode; disks: Disk[] }[] {
   const { disks } = parseConfig(config)
-  const targetOf = (disk: Disk): string => given ?? disk.storage
-  return [...new Set(disks.map(targetOf))].map((name) => {
+  const findTarget = (disk: Disk): string => given ?? disk.storage
+  return [...new Set(disks.map(findTarget))].map((name) => {
     const storage = findStorage(storages, node, name)
     if (!storage) throw new Refused('not-on-target', { storage: name, node })
-    return { storage, disks: disks.filter((disk) => targetOf(disk) === name) }
+    return { storage, disks: disks.filter((disk) => findTarget(disk) === name) }
   })
 }
 
-const sizeOf = (disks: readonly Disk[]): number => disks.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0)
+const sumBytes = (disks: readonly Disk[]): number => disks.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0)

@@ -62,13 +62,16 @@ export async function planFromTemplate(
   if (template.guest.kind !== 'qemu' || !template.guest.template) {
     throw new Refused('not-a-vm-template', { source: template.called, new: args.name })
   }
-  const settings = { ...sizeSettings(args, template), ...cloudInitSettings(args, template) }
+
+  const settings = { ...planSizeSettings(args, template), ...planCloudInitSettings(args, template) }
   const tags = await formatTags(proxmox, args.tags, signal)
   if (tags) settings.tags = tags
+
   const storage = args.disk?.storage ?? args.storage
   const closed = await readClosedNodes(context, template.nodes)
   const node = await chooseCloneNode(context, template, settings, storage, closed)
   const clone = await planClone(context, template, { ...args, node, storage }, closed)
+
   const config = { ...template.config, ...settings }
   const order: TemplateOrder = {
     ...clone.order,
@@ -81,6 +84,7 @@ export async function planFromTemplate(
     address: args.ip === 'dhcp' ? undefined : args.ip?.split('/')[0],
     user: config.sshkeys && config.ciuser,
   }
+
   const values = { name: args.name, node, source: template.guest.name }
   return run(worker.job(order), {
     ...clone.plan,
@@ -88,43 +92,52 @@ export async function planFromTemplate(
     running: say('running', values),
     shows: [...clone.plan.shows, ...describeOrder(order, template, services.words[asker.language])],
     explain: {
-      shell: [clone.shellLine, ...shellLinesAfterClone(order, template)],
+      shell: [clone.shellLine, ...listShellLinesAfterClone(order, template)],
       clicks: [say('clickTemplate', values)],
     },
   })
 }
 
-function sizeSettings({ cores, memory }: TemplateArgs, { config }: GuestFacts): Settings {
+function planSizeSettings({ cores, memory }: TemplateArgs, { config }: GuestFacts): Settings {
   const settings: Settings = {}
-  // Proxmox counts cores for each socket.
-  if (cores !== undefined) Object.assign(settings, { cores: String(cores), sockets: '1' })
-  if (cores !== undefined && config.vcpus !== undefined) settings.vcpus = String(cores)
+  if (cores !== undefined) {
+    settings.cores = String(cores)
+    // Proxmox counts cores for each socket.
+    settings.sockets = '1'
+    if (config.vcpus !== undefined) settings.vcpus = String(cores)
+  }
   if (memory === undefined) return settings
+
   const memoryMiB = Math.floor(memory / MiB)
   if (memoryMiB < 16) throw new Refused('too-little-memory')
+
   settings.memory = String(memoryMiB)
   if (Number(config.balloon) > memoryMiB) settings.balloon = settings.memory
   return settings
 }
 
-const firstNicKey = ({ config }: GuestFacts): string => parseConfig(config).nics[0]?.key ?? 'net0'
-const addressKey = (template: GuestFacts): string => firstNicKey(template).replace('net', 'ipconfig')
+const findFirstNicKey = ({ config }: GuestFacts): string => parseConfig(config).nics[0]?.key ?? 'net0'
+const findAddressKey = (template: GuestFacts): string => findFirstNicKey(template).replace('net', 'ipconfig')
 
-function cloudInitSettings(args: TemplateArgs, template: GuestFacts): Settings {
+function planCloudInitSettings(args: TemplateArgs, template: GuestFacts): Settings {
   const { user, key, ip, gateway, dns } = args
-  if ([user, key, ip, gateway, dns].some((value) => value !== undefined)) requireCloudInit(template)
+  const needsCloudInit = [user, key, ip, gateway, dns].some((value) => value !== undefined)
+  if (needsCloudInit) requireCloudInit(template)
   if (!parseConfig(template.config).cloudInit) return {}
-  const inherited = parseOptions(template.config[addressKey(template)])
+
+  const addressKey = findAddressKey(template)
+  const inherited = parseOptions(template.config[addressKey])
   // A fixed address of the template is not inherited, because all its clones would have the same one.
   const address = addressOptions({ ip: ip ?? 'dhcp', gateway }, inherited)
-  const settings: Settings = { [addressKey(template)]: printOptions({ ...inherited, ...address }) }
+
+  const settings: Settings = { [addressKey]: printOptions({ ...inherited, ...address }) }
   if (user !== undefined) settings.ciuser = user
   if (key !== undefined) settings.sshkeys = encodeURIComponent(parseSshKeys(key))
   if (dns !== undefined) settings.nameserver = dns
   return settings
 }
 
-function sizesOf({ config }: GuestFacts, settings: Settings): { cores: number; memoryBytes: number } {
+function calculateSizes({ config }: GuestFacts, settings: Settings): { cores: number; memoryBytes: number } {
   const { cores, sockets, memoryMiB } = parseConfig({ ...config, ...settings })
   return { cores: Number(cores) * sockets, memoryBytes: memoryMiB * MiB }
 }
@@ -138,11 +151,8 @@ async function chooseCloneNode(
 ): Promise<string> {
   // For a node that a person has named, `planClone` says why it cannot take the clone.
   const nodes = args.node === undefined ? nodesForClone(template, storage) : template.nodes
-  const { node } = await chooseNode(proxmox, { ...template, nodes }, sizesOf(template, settings), {
-    given: args.node,
-    cluster,
-    closed,
-  })
+  const required = calculateSizes(template, settings)
+  const { node } = await chooseNode(proxmox, { ...template, nodes }, required, { given: args.node, cluster, closed })
   return node.name
 }
 
@@ -152,13 +162,16 @@ async function planNic(
   template: GuestFacts,
   node: string,
 ): Promise<TemplateOrder['nic']> {
-  const key = firstNicKey(template)
+  const key = findFirstNicKey(template)
   const inherited = parseOptions(template.config[key])
+
   const bridges = await proxmox.bridges(node, { signal })
   const bridge = args.bridge ?? inherited.bridge ?? chooseBridge(bridges)
   // Proxmox lists no bridge to a token without SDN.Audit.
   if (bridges.length > 0) refuseUnknownBridge(bridges, node, bridge)
-  if ([args.bridge, args.vlan, args.ip].every((value) => value === undefined)) return undefined
+
+  const keepsCardOfTemplate = [args.bridge, args.vlan, args.ip].every((value) => value === undefined)
+  if (keepsCardOfTemplate) return undefined
   return { key, bridge, vlan: (args.vlan ?? Number(inherited.tag)) || undefined }
 }
 
@@ -168,10 +181,12 @@ function planResize(
   node: string,
 ): TemplateOrder['resize'] {
   if (disk === undefined) return undefined
+
   const { systemDisk } = parseConfig(config)
   if (!systemDisk) throw new Refused('template-without-disk', { source: called })
   const { key, bytes = 0 } = systemDisk
   if (disk.bytes < bytes) throw new Refused('smaller-than-template', { source: called, size: formatSize(bytes) })
+
   // This refuses a storage without room for the larger disk.
   chooseStorage(storages, node, { storage: storage ?? disk.storage ?? systemDisk.storage, disk })
   return { disk: key, bytes: disk.bytes }
@@ -182,22 +197,26 @@ function describeOrder(
   template: GuestFacts,
   words: Words,
 ): Field[] {
-  const { cores, memoryBytes } = sizesOf(template, settings)
+  const { cores, memoryBytes } = calculateSizes(template, settings)
   const { systemDisk, tags } = parseConfig({ ...template.config, ...settings })
   const diskBytes = resize?.bytes ?? systemDisk?.bytes
-  const card = nic ? printOptions({ bridge: nic.bridge, tag: nic.vlan }) : template.config[firstNicKey(template)]
+  const nicOptions = nic
+    ? printOptions({ bridge: nic.bridge, tag: nic.vlan })
+    : template.config[findFirstNicKey(template)]
+  const ipOptions = settings[findAddressKey(template)]
+
   return [
     { name: words.guests.cores, value: String(cores) },
     { name: words.labels.memory, value: formatSize(memoryBytes) },
     ...optionalField(words.guests.disk, diskBytes && formatSize(diskBytes)),
-    { name: words.guests.network, value: describeNic([card, settings[addressKey(template)]].join(), words) },
+    { name: words.guests.network, value: describeNic([nicOptions, ipOptions].join(), words) },
     ...optionalField(words.guests.sshKey, settings.sshkeys && describeSshKeys(decodeURIComponent(settings.sshkeys))),
     ...optionalField(words.guests.tags, tags.join(', ')),
     ...lifetimeField(lifetime, words),
   ]
 }
 
-function shellLinesAfterClone(order: TemplateOrder, { config }: GuestFacts): string[] {
+function listShellLinesAfterClone(order: TemplateOrder, { config }: GuestFacts): string[] {
   const { nic, resize, vmid = 'VMID' } = order
   const settings = { ...order.settings }
   if (settings.sshkeys) settings.sshkeys = 'FILE'
@@ -205,6 +224,7 @@ function shellLinesAfterClone(order: TemplateOrder, { config }: GuestFacts): str
     const withoutMac = (config[nic.key] ?? 'virtio').replace(/=(?:\w\w:){5}\w\w/, '')
     settings[nic.key] = printOptions({ ...parseOptions(withoutMac), bridge: nic.bridge, tag: nic.vlan })
   }
+
   const lines: string[] = []
   if (Object.keys(settings).length > 0) lines.push(`qm set ${vmid} ${shellOptions(settings)}`)
   if (resize) lines.push(`qm resize ${vmid} ${resize.disk} ${Math.ceil(resize.bytes / MiB)}M`)

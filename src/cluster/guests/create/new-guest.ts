@@ -1,10 +1,13 @@
 import type { z } from 'zod'
 import { arg, type Disk, formatSize, GiB, MiB } from '../../../core/args.ts'
+import type { RunPlan } from '../../../core/command.ts'
 import { Refused } from '../../../core/errors.ts'
 import { readResources } from '../../../core/guests/find.ts'
 import { fill } from '../../../core/language.ts'
-import { optionalField } from '../../../core/message.ts'
-import type { GuestRef } from '../../../proxmox/port.ts'
+import { type Field, optionalField } from '../../../core/message.ts'
+import type { Words } from '../../../core/ports.ts'
+import type { GuestRef, StorageOnNode } from '../../../proxmox/port.ts'
+import type { Iso } from '../../storage/iso.ts'
 import { printOptions } from '../config/grammar.ts'
 import { lifetimeField } from '../expiry/expiry.ts'
 import { type WithWords, warnOfNamesakes } from '../guest-command.ts'
@@ -34,74 +37,108 @@ export interface NewGuestArgs extends z.output<z.ZodObject<typeof newGuestArgs>>
   storage?: string | undefined
 }
 
-export type PlannedGuest = Awaited<ReturnType<typeof planNewGuest>>
+interface WantedHardware {
+  cores: number
+  /** In bytes. */
+  memory: number
+  disk: Disk
+  iso?: string | undefined
+}
+
+/** Where a new guest will be, and what it gets. */
+interface GuestLayout {
+  kind: GuestRef['kind']
+  node: string
+  storage: string
+  storageType: string
+  iso: Iso | undefined
+  cores: number
+  memoryMiB: number
+  diskGiB: number
+  tags: string | undefined
+  bridge: string
+  vlan: number | undefined
+  sshKeys: string | undefined
+}
+
+export interface PlannedGuest extends GuestLayout {
+  /** All storages of the cluster. */
+  storages: StorageOnNode[]
+  /** The part of the card that all new guests have. */
+  plan: Pick<RunPlan, 'title' | 'running' | 'node' | 'shows' | 'warnings' | 'risk'>
+}
 
 /**
- * Chooses the node and the storage of a new guest. `plan` is the part of the card that all new guests have.
+ * Chooses the node, the storage and the bridge of a new guest.
  * @throws Refused if it fits nowhere, or if its VMID, bridge or SSH key cannot be used
  */
 export async function planNewGuest(
-  { args, proxmox, cluster, say, services, asker, signal }: WithWords<'title' | 'running', NewGuestArgs>,
+  context: WithWords<'title' | 'running', NewGuestArgs>,
   kind: GuestRef['kind'],
-  { cores, memory, disk, iso: wantedIso }: { cores: number; memory: number; disk: Disk; iso?: string | undefined },
-) {
+  { cores, memory, disk, iso }: WantedHardware,
+): Promise<PlannedGuest> {
+  const { args, proxmox, cluster, say, services, asker, signal } = context
   const words = services.words[asker.language]
   const { name } = args
+
   const sshKeys = args.key && parseSshKeys(args.key)
   const memoryMiB = Math.floor(memory / MiB)
   if (memoryMiB < 16) throw new Refused('too-little-memory')
+
   const resources = await readResources(proxmox, signal)
-  const closed = await readClosedNodes({ proxmox, services, cluster, signal }, resources.nodes)
-  const { storages, guests } = resources
-  const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso: wantedIso }
+  const closed = await readClosedNodes(context, resources.nodes)
+  const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso }
   const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, closed })
   const node = chosen.node.name
-  const { storage, shared, type: storageType } = chooseStorage(storages, node, { kind, storage: args.storage, disk })
+  const { storage, shared, type } = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
+
   const [bridges] = await Promise.all([proxmox.bridges(node, { signal }), refuseTakenVmid(proxmox, args.vmid, signal)])
   if (args.bridge !== undefined) refuseUnknownBridge(bridges, node, args.bridge)
   const bridge = args.bridge ?? chooseBridge(bridges)
-  const diskGiB = Math.ceil(disk.bytes / GiB)
-  const tags = await formatTags(proxmox, args.tags, signal)
-  const vlan = args.vlan || undefined
-  const namesakes = warnOfNamesakes(guests, name, words)
-  const warnings = [...namesakes, ...warnOfClosedNode(node, closed, words)]
-  if (!shared) warnings.push(fill(words.guests.notShared, { storage }))
-  if (bridges.length === 0) warnings.push(fill(words.newGuest.bridgesUnknown, { node, bridge }))
-  const plan = {
-    title: say('title', { name, node }),
-    running: say('running', { name, node }),
-    node,
-    shows: [
-      ...optionalField('VMID', args.vmid?.toString()),
-      { name: words.labels.node, value: node },
-      { name: words.guests.cores, value: String(cores) },
-      { name: words.labels.memory, value: formatSize(memoryMiB * MiB) },
-      { name: words.guests.disk, value: `${storage}, ${formatSize(diskGiB * GiB)}` },
-      {
-        name: words.guests.network,
-        value: describeNic(printOptions({ bridge, tag: vlan, ip: args.ip, gw: args.gateway }), words),
-      },
-      ...optionalField('Pool', args.pool),
-      ...optionalField(words.guests.tags, tags?.replaceAll(';', ', ')),
-      ...lifetimeField(args.for, words),
-    ],
-    warnings,
-    ...(namesakes.length > 0 && { risk: 'endangers' as const }),
-  }
-  return {
+
+  const layout: GuestLayout = {
     kind,
     node,
     storage,
-    storageType,
-    storages,
+    storageType: type,
     iso: chosen.iso,
     cores,
     memoryMiB,
-    diskGiB,
-    tags,
+    diskGiB: Math.ceil(disk.bytes / GiB),
+    tags: await formatTags(proxmox, args.tags, signal),
     bridge,
-    vlan,
+    vlan: args.vlan || undefined,
     sshKeys,
-    plan,
   }
+
+  const nameWarnings = warnOfNamesakes(resources.guests, name, words)
+  const warnings = [...nameWarnings, ...warnOfClosedNode(node, closed, words)]
+  if (!shared) warnings.push(fill(words.guests.notShared, { storage }))
+  if (bridges.length === 0) warnings.push(fill(words.newGuest.bridgesUnknown, { node, bridge }))
+
+  const plan: PlannedGuest['plan'] = {
+    title: say('title', { name, node }),
+    running: say('running', { name, node }),
+    node,
+    shows: describeLayout(layout, args, words),
+    warnings,
+  }
+  if (nameWarnings.length > 0) plan.risk = 'endangers'
+
+  return { ...layout, storages: resources.storages, plan }
+}
+
+function describeLayout(layout: GuestLayout, args: NewGuestArgs, words: Words): Field[] {
+  const nic = printOptions({ bridge: layout.bridge, tag: layout.vlan, ip: args.ip, gw: args.gateway })
+  return [
+    ...optionalField('VMID', args.vmid?.toString()),
+    { name: words.labels.node, value: layout.node },
+    { name: words.guests.cores, value: String(layout.cores) },
+    { name: words.labels.memory, value: formatSize(layout.memoryMiB * MiB) },
+    { name: words.guests.disk, value: `${layout.storage}, ${formatSize(layout.diskGiB * GiB)}` },
+    { name: words.guests.network, value: describeNic(nic, words) },
+    ...optionalField('Pool', args.pool),
+    ...optionalField(words.guests.tags, layout.tags?.replaceAll(';', ', ')),
+    ...lifetimeField(args.for, words),
+  ]
 }

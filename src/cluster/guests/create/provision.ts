@@ -1,3 +1,4 @@
+/** Plans guests that need no installation: a VM from a cloud image, and a container from a template. */
 import { GiB } from '../../../core/args.ts'
 import { type Plan, run } from '../../../core/command.ts'
 import { Refused } from '../../../core/errors.ts'
@@ -17,78 +18,25 @@ import { nextVmid } from './create-guest.ts'
 import type { NewGuestArgs, PlannedGuest } from './new-guest.ts'
 import { newVolume, vmOptions } from './presets.ts'
 
+type DownloadSource = { url: string } | { template: string }
+
 /** The cloud image or container template of a new guest. */
 interface SystemFile {
   volid: string
-  /** Absent: the node has it. */
-  download?: {
-    node: string
-    storage: string
-    content: 'vztmpl' | 'import'
-    name: string
-    from: { url: string } | { template: string }
-  }
+  /** Set if the node does not have the file yet. */
+  download?: { node: string; storage: string; content: 'vztmpl' | 'import'; name: string; from: DownloadSource }
 }
 
-const fileOf = (volid: string) => volid.slice(volid.lastIndexOf('/') + 1)
-
-/** The files of a content type that the node has, and the storage for a missing one. @throws Refused `no-storage-for` */
-async function readFiles(proxmox: Proxmox, { node, storages }: PlannedGuest, content: 'vztmpl' | 'import') {
-  const possible = storagesFor(storages, node, content)
-  const storage = possible[0]?.storage
-  if (storage === undefined) throw new Refused('no-storage-for', { node, content })
-  const volids = (await readVolumes(proxmox, possible, { content })).volumes.map(({ volume }) => volume.volid)
-  const findOrDownload = (name: string, from: { url: string } | { template: string }): SystemFile => {
-    const volid = volids.find((one) => fileOf(one) === name)
-    return volid
-      ? { volid }
-      : { volid: `${storage}:${content}/${name}`, download: { node, storage, content, name, from } }
-  }
-  return { names: volids.map(fileOf), findOrDownload }
+/** The files of one content type that a node has. */
+interface NodeFiles {
+  node: string
+  content: 'vztmpl' | 'import'
+  volids: string[]
+  /** The storage to which a missing file is downloaded. */
+  storage: string
 }
 
-/**
- * The newest container template whose name begins with `given`: among those that the node has, else among those that Proxmox
- * offers.
- * @throws Refused `unknown-template`, `no-storage-for`
- */
-export async function findTemplate(proxmox: Proxmox, planned: PlannedGuest, given: string): Promise<SystemFile> {
-  const wanted = fileOf(given)
-  // TurnKey's appliances are named after their system too: debian-12-turnkey-gitea.
-  const newestOf = (names: string[]) =>
-    names
-      .filter((name) => name === wanted || ['-', '_', '.'].some((end) => name.startsWith(wanted + end)))
-      .filter((name) => ['turnkey', 'arm64'].every((word) => wanted.includes(word) || !name.includes(word)))
-      .sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
-  const { names, findOrDownload } = await readFiles(proxmox, planned, 'vztmpl')
-  const template = newestOf(names) ?? newestOf((await proxmox.appliances(planned.node)).map((one) => one.template))
-  if (template === undefined) throw new Refused('unknown-template', { given })
-  return findOrDownload(template, { template })
-}
-
-/** What a VM from a cloud image and a container have in common: the order for `guest-provision`, and the fields of the card. */
-export function provisionOf(
-  args: NewGuestArgs,
-  { kind, node, sshKeys, plan }: PlannedGuest,
-  { volid, download, user }: SystemFile & { user: string },
-  { guests }: Words,
-) {
-  const { name, vmid, ip = 'dhcp', start = true } = args
-  const address = ip === 'dhcp' ? undefined : ip.split('/')[0]
-  return {
-    order: { kind, node, name, vmid, download, start, address, user: sshKeys && user, lifetime: args.for },
-    shows: [
-      ...plan.shows,
-      { name: guests.system, value: fileOf(volid) },
-      ...optionalField(
-        guests.download,
-        download && `${'url' in download.from ? new URL(download.from.url).host : 'Proxmox'} → ${download.storage}`,
-      ),
-      ...optionalField(guests.sshKey, sshKeys && describeSshKeys(sshKeys)),
-    ],
-    warnings: [...plan.warnings, ...(sshKeys ? [] : [guests.noKey])],
-  }
-}
+type ProvisionOrder = ReturnType<typeof planProvisioning>['order']
 
 /**
  * The plan of a VM from a cloud image.
@@ -96,26 +44,23 @@ export function provisionOf(
  * @throws Refused `no-import`, `no-storage-for`
  */
 export async function planFromImage(
-  {
-    args,
-    proxmox,
-    say,
-    services,
-    asker,
-  }: WithWords<'noAgent' | 'clickImage', NewGuestArgs & { user?: string | undefined }>,
+  context: WithWords<'noAgent' | 'clickImage', NewGuestArgs & { user?: string | undefined }>,
   planned: PlannedGuest,
-  name: CloudImage,
-  worker: { job(order: ReturnType<typeof provisionOf>['order'] & { params: Params; diskBytes: number }): JobRequest },
+  imageName: CloudImage,
+  worker: { job(order: ProvisionOrder & { params: Params; diskBytes: number }): JobRequest },
 ): Promise<Plan> {
-  const { version } = await proxmox.capabilities()
-  const { major, minor } = version
-  if (major < 8 || (major === 8 && minor < 4)) throw new Refused('no-import')
+  const { args, proxmox, say, services, asker } = context
   const { storage, sshKeys, diskGiB } = planned
-  const image = cloudImages[name]
-  const user = args.user ?? image.user
+  const { version } = await proxmox.capabilities()
+  const canImport = version.major > 8 || (version.major === 8 && version.minor >= 4)
+  if (!canImport) throw new Refused('no-import')
+
+  const image = cloudImages[imageName]
   // Ubuntu's .img is a qcow2 file, and Proxmox goes by the ending.
-  const fileName = fileOf(image.url).replace(/\.img$/, '.qcow2')
-  const file = (await readFiles(proxmox, planned, 'import')).findOrDownload(fileName, { url: image.url })
+  const fileName = basename(image.url).replace(/\.img$/, '.qcow2')
+  const file = findOrPlanDownload(await readFiles(proxmox, planned, 'import'), fileName, { url: image.url })
+
+  const user = args.user ?? image.user
   const spec = { ...planned, version, name: args.name, pool: args.pool, iso: undefined }
   const params = {
     ...vmOptions(spec),
@@ -125,22 +70,104 @@ export async function planFromImage(
     // Cloud images expect a serial port.
     serial0: 'socket',
     agent: '1',
-    ...{ ciuser: user, ipconfig0: printOptions(addressOptions(args)), nameserver: args.dns },
+    ciuser: user,
+    ipconfig0: printOptions(addressOptions(args)),
+    nameserver: args.dns,
     sshkeys: sshKeys && encodeURIComponent(sshKeys),
   }
-  const { order, shows, warnings } = provisionOf(args, planned, { ...file, user }, services.words[asker.language])
+
+  const { order, shows, warnings } = planProvisioning(args, planned, { ...file, user }, services.words[asker.language])
+  if (!image.hasAgent && !order.address) warnings.push(say('noAgent'))
+
+  const shell: string[] = []
+  if (file.download) shell.push(downloadLine({ ...file.download, url: image.url }))
+  shell.push(`qm create ${args.vmid ?? nextVmid} ${shellOptions({ ...params, sshkeys: sshKeys && 'FILE' })}`)
+  shell.push(`qm resize VMID scsi0 ${diskGiB}G`)
+  if (order.start) shell.push('qm start VMID')
+
   return run(worker.job({ ...order, params, diskBytes: diskGiB * GiB }), {
     ...planned.plan,
     shows,
-    warnings: [...warnings, ...(image.hasAgent || order.address ? [] : [say('noAgent')])],
-    explain: {
-      shell: [
-        ...(file.download ? [downloadLine({ ...file.download, url: image.url })] : []),
-        `qm create ${args.vmid ?? nextVmid} ${shellOptions({ ...params, sshkeys: sshKeys && 'FILE' })}`,
-        `qm resize VMID scsi0 ${diskGiB}G`,
-        ...(order.start ? ['qm start VMID'] : []),
-      ],
-      clicks: [say('clickImage', { volid: file.volid })],
-    },
+    warnings,
+    explain: { shell, clicks: [say('clickImage', { volid: file.volid })] },
   })
 }
+
+/** What both kinds of guest have in common: the start of the payload for `guest-provision`, and of the card. */
+export function planProvisioning(
+  args: NewGuestArgs,
+  { kind, node, sshKeys, plan }: PlannedGuest,
+  { volid, download, user }: SystemFile & { user: string },
+  { guests: texts }: Words,
+) {
+  const { name, vmid, ip = 'dhcp', start = true } = args
+  const address = ip === 'dhcp' ? undefined : ip.split('/')[0]
+  const order = { kind, node, name, vmid, download, start, address, user: sshKeys && user, lifetime: args.for }
+
+  const shows = [...plan.shows, { name: texts.system, value: basename(volid) }]
+  if (download) {
+    const origin = 'url' in download.from ? new URL(download.from.url).host : 'Proxmox'
+    shows.push({ name: texts.download, value: `${origin} → ${download.storage}` })
+  }
+  shows.push(...optionalField(texts.sshKey, sshKeys && describeSshKeys(sshKeys)))
+
+  const warnings = [...plan.warnings]
+  if (!sshKeys) warnings.push(texts.noKey)
+
+  return { order, shows, warnings }
+}
+
+/**
+ * The newest container template whose name begins with `given`: among those that the node has, else among those that Proxmox
+ * offers.
+ * @throws Refused `unknown-template`, `no-storage-for`
+ */
+export async function findTemplate(proxmox: Proxmox, planned: PlannedGuest, given: string): Promise<SystemFile> {
+  const wanted = basename(given)
+  const files = await readFiles(proxmox, planned, 'vztmpl')
+
+  let template = findNewestMatch(files.volids.map(basename), wanted)
+  if (template === undefined) {
+    const offered = (await proxmox.appliances(planned.node)).map((appliance) => appliance.template)
+    template = findNewestMatch(offered, wanted)
+  }
+  if (template === undefined) throw new Refused('unknown-template', { given })
+
+  return findOrPlanDownload(files, template, { template })
+}
+
+function findNewestMatch(names: readonly string[], wanted: string): string | undefined {
+  const beginsWithWanted = (name: string) =>
+    name === wanted || ['-', '_', '.'].some((separator) => name.startsWith(wanted + separator))
+  // Variants are named after their system too, such as debian-12-turnkey-gitea. They match only if they are asked for.
+  const isUnwantedVariant = (name: string) =>
+    ['turnkey', 'arm64'].some((variant) => name.includes(variant) && !wanted.includes(variant))
+
+  const matches = names.filter((name) => beginsWithWanted(name) && !isUnwantedVariant(name))
+  return matches.sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
+}
+
+/** @throws Refused `no-storage-for` */
+async function readFiles(
+  proxmox: Proxmox,
+  { node, storages }: PlannedGuest,
+  content: NodeFiles['content'],
+): Promise<NodeFiles> {
+  const candidates = storagesFor(storages, node, content)
+  const storage = candidates[0]?.storage
+  if (storage === undefined) throw new Refused('no-storage-for', { node, content })
+
+  const { volumes } = await readVolumes(proxmox, candidates, { content })
+  return { node, content, storage, volids: volumes.map(({ volume }) => volume.volid) }
+}
+
+function findOrPlanDownload(files: NodeFiles, name: string, from: DownloadSource): SystemFile {
+  const { node, content, storage, volids } = files
+  const existing = volids.find((volid) => basename(volid) === name)
+  if (existing) return { volid: existing }
+
+  return { volid: `${storage}:${content}/${name}`, download: { node, storage, content, name, from } }
+}
+
+/** The last part of a volume ID or a URL. */
+const basename = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
