@@ -1,34 +1,24 @@
 import { z } from 'zod'
 import { type Backup, backupId, vmidOf } from '../../src/cluster/backups/backups.ts'
-import { readAllBackups, readGuestBackups } from '../../src/cluster/backups/ownership.ts'
+import { type OwnedBackups, readAllBackups, readGuestBackups } from '../../src/cluster/backups/ownership.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { answer, defineCommand, type Plan } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { fill } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
-import { tableOf } from '../../src/core/table.ts'
+import { type Cell, tableOf } from '../../src/core/table.ts'
 import { moment } from '../../src/core/time.ts'
+import type { Guest, Resources } from '../../src/proxmox/port.ts'
 
-const mostRows = 100
-const mostNamed = 10
-
-/** The newest backup of each VMID, newest first. */
-const newestOfEach = (backups: readonly Backup[]): Backup[] =>
-  [...new Map(backups.toReversed().map((backup) => [backup.vmid, backup])).values()].sort((a, b) => b.madeAt - a.madeAt)
-
-function listIds(backups: readonly Backup[]): string {
-  const ids = backups
-    .slice(0, mostNamed)
-    .map((backup) => `${backup.vmid} ${backupId(backup)}`)
-    .join(', ')
-  return backups.length > mostNamed ? `${ids}, …` : ids
-}
+const maxRows = 100
+const maxNamedBackups = 10
 
 /** The backups of one guest, or the newest one of each, with the guests that have none. */
 export default defineCommand({
@@ -94,69 +84,123 @@ export default defineCommand({
     { say: 'backup list app1', answers: true },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
-    const words = services.words[asker.language]
+    const { args, proxmox, cluster, signal } = context
     const resources = await readResources(proxmox, signal)
-    const vmid = args.guest === undefined ? undefined : vmidOf(resources, args.guest, cluster)
-    const list = await (vmid === undefined
-      ? readAllBackups(context, resources)
-      : readGuestBackups(context, resources, vmid))
-    const { backups, ofEarlierGuests, unread } = list
-    const unchecked = 'unchecked' in list ? list.unchecked : []
-    const storages = resources.storages.filter(({ content }) => content.includes('backup'))
-    const isNothingRead = storages.every((storage) => unread.includes(storageLabel(storage)))
-    if (isNothingRead && unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
-    const sound = backups.filter(({ isDamaged }) => !isDamaged)
-    const listed = vmid === undefined ? newestOfEach(sound) : backups
-    const protectedVmids = new Set(sound.map((backup) => backup.vmid))
-    const without =
-      vmid === undefined ? resources.guests.filter((guest) => !guest.template && !protectedVmids.has(guest.vmid)) : []
-    const guest = resources.guests.find((one) => one.vmid === vmid)
-    const describeAll = (): string => {
-      const guestCount = resources.guests.filter(({ template }) => !template).length
-      return say('ofAll', { cluster, count: guestCount - without.length, guestCount })
-    }
-    const describeOne = (): string => {
-      const values = { guest: guest ? guestTitle(guest) : args.guest, count: listed.length }
-      if (sound[0]) return say('ofGuest', { ...values, time: moment(sound[0].madeAt * 1000, asker) })
-      return say(listed.length > 0 ? 'onlyDamaged' : 'noneOfGuest', values)
-    }
-    const verdict = vmid === undefined ? describeAll() : describeOne()
-    const title = unread.length > 0 ? say('partly', { title: verdict }) : verdict
 
-    const fields = [
-      ...optionalField(say('without'), listNames(without, words)),
-      ...optionalField(say('unchecked'), listNames(unchecked, words)),
-      ...optionalField(say('damaged'), listIds(backups.filter(({ isDamaged }) => isDamaged))),
-      ...optionalField(say('earlier'), listIds(ofEarlierGuests)),
-      ...optionalField(
-        words.say.warning,
-        unread.length > 0 && fill(words.guests.backupsUnread, { storages: unread.join(', ') }),
-      ),
-    ]
-    const first = sound[0] ?? listed[0]
-    if (!first) return answer({ title, fields, actions: guest ? [guestButton('backup run', guest.vmid, words)] : [] })
-    const more = listed.length > mostRows ? `${say('more', { count: mostRows })} ` : ''
-    return answer({
-      title,
-      text: more + say('next', { vmid: first.vmid, id: backupId(first) }),
-      fields,
-      table: tableOf(
-        ['VMID', words.guests.notes, say('made'), words.labels.size, words.labels.storage, words.guests.backup],
-        listed
-          .slice(0, mostRows)
-          .map((backup) => [
-            String(backup.vmid),
-            backup.isDamaged
-              ? { text: `${backup.notes} (${words.backups.damaged})`.trim(), tone: 'bad' }
-              : backup.notes,
-            moment(backup.madeAt * 1000, asker),
-            formatSize(backup.bytes),
-            storageLabel(backup.storage),
-            backupId(backup),
-          ]),
-        vmid === undefined ? ['VMID', words.guests.notes, say('made')] : [say('made'), words.labels.size],
-      ),
-    })
+    const overview =
+      args.guest === undefined
+        ? await readClusterOverview(context, resources)
+        : await readGuestOverview(context, resources, args.guest, vmidOf(resources, args.guest, cluster))
+    refuseIfNothingRead(resources, overview.list)
+    return answerWith(context, overview)
   },
 })
+
+/** What the card shows. */
+interface Overview {
+  title: string
+  list: OwnedBackups
+  /** The backups in the table, newest first. */
+  rows: Backup[]
+  scope: 'cluster' | 'guest'
+  /** The guest that was named, if it still exists. */
+  guest?: Guest | undefined
+  withoutBackup: Guest[]
+  unchecked: Guest[]
+}
+
+async function readClusterOverview(context: WithWords<'ofAll'>, resources: Resources): Promise<Overview> {
+  const list = await readAllBackups(context, resources)
+  const sound = list.backups.filter(({ isDamaged }) => !isDamaged)
+
+  const backedUpVmids = new Set(sound.map(({ vmid }) => vmid))
+  const guests = resources.guests.filter(({ template }) => !template)
+  const withoutBackup = guests.filter(({ vmid }) => !backedUpVmids.has(vmid))
+
+  const count = guests.length - withoutBackup.length
+  const title = context.say('ofAll', { cluster: context.cluster, count, guestCount: guests.length })
+  return { title, list, rows: keepNewestOfEachVmid(sound), scope: 'cluster', withoutBackup, unchecked: list.unchecked }
+}
+
+async function readGuestOverview(
+  context: WithWords<'ofGuest' | 'onlyDamaged' | 'noneOfGuest'>,
+  resources: Resources,
+  typedGuest: string,
+  vmid: number,
+): Promise<Overview> {
+  const { say, asker } = context
+  const list = await readGuestBackups(context, resources, vmid)
+  const { backups } = list
+  const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
+
+  const values = { guest: guest ? guestTitle(guest) : typedGuest, count: backups.length }
+  const newestSound = backups.find(({ isDamaged }) => !isDamaged)
+  const title = newestSound
+    ? say('ofGuest', { ...values, time: moment(newestSound.madeAt * 1000, asker) })
+    : say(backups.length > 0 ? 'onlyDamaged' : 'noneOfGuest', values)
+  return { title, list, rows: backups, scope: 'guest', guest, withoutBackup: [], unchecked: [] }
+}
+
+function keepNewestOfEachVmid(newestFirst: readonly Backup[]): Backup[] {
+  const newestByVmid = new Map<number, Backup>()
+  for (const backup of newestFirst.toReversed()) newestByVmid.set(backup.vmid, backup)
+  return [...newestByVmid.values()].sort((a, b) => b.madeAt - a.madeAt)
+}
+
+function refuseIfNothingRead({ storages }: Resources, { unread }: OwnedBackups): void {
+  const backupStorages = storages.filter(({ content }) => content.includes('backup'))
+  const isNothingRead = unread.length > 0 && backupStorages.every((storage) => unread.includes(storageLabel(storage)))
+  if (isNothingRead) throw new Refused('storages-unread', { storages: unread.join(', ') })
+}
+
+function answerWith(
+  context: WithWords<'partly' | 'without' | 'unchecked' | 'damaged' | 'earlier' | 'more' | 'next' | 'made'>,
+  overview: Overview,
+): Plan {
+  const { say, services, asker } = context
+  const words = services.words[asker.language]
+  const { list, rows, guest } = overview
+  const isIncomplete = list.unread.length > 0
+  const title = isIncomplete ? say('partly', { title: overview.title }) : overview.title
+
+  const fields = [
+    ...optionalField(say('without'), listNames(overview.withoutBackup, words)),
+    ...optionalField(say('unchecked'), listNames(overview.unchecked, words)),
+    ...optionalField(say('damaged'), listIds(list.backups.filter(({ isDamaged }) => isDamaged))),
+    ...optionalField(say('earlier'), listIds(list.ofEarlierGuests)),
+  ]
+  if (isIncomplete) {
+    const value = fill(words.guests.backupsUnread, { storages: list.unread.join(', ') })
+    fields.push({ name: words.say.warning, value })
+  }
+
+  const example = list.backups.find(({ isDamaged }) => !isDamaged) ?? rows[0]
+  if (!example) return answer({ title, fields, actions: guest ? [guestButton('backup run', guest.vmid, words)] : [] })
+
+  const nextStep = say('next', { vmid: example.vmid, id: backupId(example) })
+  const text = rows.length > maxRows ? `${say('more', { count: maxRows })} ${nextStep}` : nextStep
+
+  const { labels, guests: texts } = words
+  const columns = ['VMID', texts.notes, say('made'), labels.size, labels.storage, texts.backup]
+  const leadingColumns = overview.scope === 'cluster' ? ['VMID', texts.notes, say('made')] : [say('made'), labels.size]
+  const cells = rows.slice(0, maxRows).map((backup) => buildRow(context, backup))
+  return answer({ title, text, fields, table: tableOf(columns, cells, leadingColumns) })
+}
+
+function buildRow({ services, asker }: WithWords<never>, backup: Backup): (string | Cell)[] {
+  const { damaged } = services.words[asker.language].backups
+  return [
+    String(backup.vmid),
+    backup.isDamaged ? { text: `${backup.notes} (${damaged})`.trim(), tone: 'bad' } : backup.notes,
+    moment(backup.madeAt * 1000, asker),
+    formatSize(backup.bytes),
+    storageLabel(backup.storage),
+    backupId(backup),
+  ]
+}
+
+function listIds(backups: readonly Backup[]): string {
+  const ids = backups.slice(0, maxNamedBackups).map((backup) => `${backup.vmid} ${backupId(backup)}`)
+  if (backups.length > maxNamedBackups) ids.push('…')
+  return ids.join(', ')
+}

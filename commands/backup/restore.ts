@@ -143,13 +143,17 @@ async function planCopy(
   const words = services.words[asker.language]
   const { order } = method
   await refuseTakenVmid(proxmox, args.vmid, signal)
+
   const name = args.name ?? plan.nameWith('restored')
   // Under its own VMID it is the deleted guest again, which DHCP servers and licences know by its MAC addresses and UUID.
   const keepsMacs = args.vmid === plan.backup.vmid
   const payload = { ...order, name, vmid: args.vmid, keepsMacs }
+
   const warnings = [...plan.warnings, ...method.warnings, ...warnOfNamesakes(plan.resources.guests, name, words)]
-  if (plan.original && order.rootOnlyKeys)
+  if (plan.original && order.rootOnlyKeys) {
     warnings.push(fill(words.backups.sharesDevices, { keys: order.rootOnlyKeys.join(', ') }))
+  }
+
   return run(backupRestore.job(payload), {
     title: say('copyTitle', { guest: plan.title, name }),
     running: say('copyRunning', { guest: plan.title, name }),
@@ -168,16 +172,22 @@ async function planOverwrite(
 ): Promise<Plan> {
   const { args, say, services, asker } = context
   const words = services.words[asker.language]
+
   const facts = await readUnlockedGuest(context, String(plan.backup.vmid))
   refuseOtherGuest(context, plan, facts)
   refuseRunning(facts)
   const { vmid, kind, name } = facts.guest
   if (parseConfig(facts.config).isProtected) throw new Refused('guest-protected', { vmid })
+
   const payload = { ...method.order, name, vmid }
+  // Without a storage, Proxmox puts each disk of a VM where it was at the backup.
   if (kind === 'qemu' && args.storage === undefined && returnsToOwnStorages(plan)) payload.storage = undefined
   if (payload.storage !== undefined && isOnOneStorage(plan.placement)) refuseTooSmallStorage(facts, payload.storage)
+
   const warnings = [say('lost', { time: moment(plan.backup.madeAt * 1000, asker) })]
-  if (parseConfig(facts.config).disks.some(({ key }) => key.startsWith('mp'))) warnings.push(say('mounts'))
+  const hasMountPoints = parseConfig(facts.config).disks.some(({ key }) => key.startsWith('mp'))
+  if (hasMountPoints) warnings.push(say('mounts'))
+
   return runOnGuest(context, facts, backupOverwrite.job(payload), {
     shows: [...plan.shows, ...storageField(payload, plan, words)],
     warnings: [...warnings, ...warnOfEmptyMounts(plan, words), ...plan.warnings, ...method.warnings],
@@ -189,11 +199,13 @@ async function planOverwrite(
 function refuseOtherGuest({ args }: Context<never>, plan: RestorePlan, { guest }: GuestFacts): void {
   const { backup } = plan
   const { vmid, kind, name, node } = guest
-  const isOtherNode = args.node !== undefined && plan.node !== node
-  const isElsewhere = (args.name ?? name) !== name || (args.vmid ?? vmid) !== vmid || isOtherNode
-  if (isElsewhere || kind !== backup.kind) throw new Refused('not-the-original', { vmid, id: backupId(backup) })
-  if (!plan.original)
-    throw new Refused('overwrite-with-other-guest', { vmid, guest: guestTitle(guest), id: backupId(backup) })
+  const id = backupId(backup)
+
+  const namesOtherGuest = (args.name ?? name) !== name || (args.vmid ?? vmid) !== vmid
+  const namesOtherNode = args.node !== undefined && plan.node !== node
+  if (namesOtherGuest || namesOtherNode || kind !== backup.kind) throw new Refused('not-the-original', { vmid, id })
+
+  if (!plan.original) throw new Refused('overwrite-with-other-guest', { vmid, guest: guestTitle(guest), id })
   if (node !== plan.node) throw new Refused('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid })
 }
 

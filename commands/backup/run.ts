@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
-import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { type GuestPlan, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { idOf } from '../../src/cluster/guests/guest-job.ts'
 import { someNode } from '../../src/cluster/guests/ha-state.ts'
 import {
@@ -15,7 +15,6 @@ import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
-import { optionalField } from '../../src/core/message.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import backupRun from '../../workers/backups/backup-run.ts'
@@ -85,39 +84,38 @@ export default defineCommand({
   async plan(context) {
     const { args, say, services, asker } = context
     const { mode } = args
-    const given = singleGuest(args)
-    const facts = given === undefined ? undefined : await readUnlockedGuest(context, given)
+
+    const typedGuest = singleGuest(args)
+    const facts = typedGuest === undefined ? undefined : await readUnlockedGuest(context, typedGuest)
     const selected = facts ? { ...facts, guests: [facts.guest] } : await selectGuests(context)
+
     const namedNode = args.node && findAnyNode(selected.nodes, args.node, context.cluster).name
-    const { storage, shared } = chooseBackupStorage(
-      selected.storages,
-      facts?.guest.node ?? namedNode ?? someNode(selected),
-      args.storage,
-    )
-    const hasContainer = selected.guests.some(({ kind }) => kind === 'lxc')
-    const plan = {
-      values: { storage },
-      shows: [
-        { name: services.words[asker.language].labels.storage, value: shared ? storage : say('local', { storage }) },
-      ],
-      warnings: hasContainer ? [say('containerPauses')] : [],
-      ...(mode !== 'snapshot' && { risk: 'endangers' as const, warnings: [say('interrupts', { mode })] }),
+    const node = facts?.guest.node ?? namedNode ?? someNode(selected)
+    const { storage, shared } = chooseBackupStorage(selected.storages, node, args.storage)
+
+    const { labels } = services.words[asker.language]
+    const shows = [{ name: labels.storage, value: shared ? storage : say('local', { storage }) }]
+    const plan: Omit<GuestPlan, 'shell'> = { values: { storage } }
+    if (mode !== 'snapshot') {
+      plan.risk = 'endangers'
+      plan.warnings = [say('interrupts', { mode })]
+    } else if (selected.guests.some(({ kind }) => kind === 'lxc')) {
+      plan.warnings = [say('containerPauses')]
     }
-    const shell = ({ vmid }: Guest) =>
-      `vzdump ${vmid} ${shellOptions({ storage, mode, compress: 'zstd', remove: false })}`
+
+    const options = { storage, mode }
+    const shell = ({ vmid }: Guest) => `vzdump ${vmid} ${shellOptions({ ...options, compress: 'zstd', remove: false })}`
     if (!facts)
-      return runOnSelection(context, selected, guestBulk, {
-        ...plan,
-        worker: 'backup-run',
-        options: { storage, mode },
-        shell,
-      })
+      return runOnSelection(context, selected, guestBulk, { ...plan, worker: 'backup-run', options, shows, shell })
+
     const { guest, config } = facts
     const { disks, hostPaths } = parseConfig(config)
-    const excluded = [...disks, ...hostPaths].filter(({ isBackedUp }) => !isBackedUp)
-    return runOnGuest(context, facts, backupRun.job({ ...idOf(guest), storage, mode }), {
+    const excludedKeys = [...disks, ...hostPaths].filter(({ isBackedUp }) => !isBackedUp).map(({ key }) => key)
+    if (excludedKeys.length > 0) shows.push({ name: say('excluded'), value: excludedKeys.join(', ') })
+
+    return runOnGuest(context, facts, backupRun.job({ ...idOf(guest), ...options }), {
       ...plan,
-      shows: [...plan.shows, ...optionalField(say('excluded'), excluded.map(({ key }) => key).join(', '))],
+      shows,
       shell: shell(guest),
     })
   },

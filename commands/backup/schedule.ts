@@ -2,10 +2,11 @@ import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { findLoneMinute, looksLikeCalendarEvent } from '../../src/cluster/backups/calendar-event.ts'
 import { readAllBackups } from '../../src/cluster/backups/ownership.ts'
+import type { PlanDetails, WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { guestsNamed, someNode } from '../../src/cluster/guests/ha-state.ts'
 import { filterText, listNames } from '../../src/cluster/guests/selection.ts'
 import { arg } from '../../src/core/args.ts'
-import { answer, defineCommand, run } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { optionalField } from '../../src/core/message.ts'
@@ -13,6 +14,7 @@ import { reads } from '../../src/core/needs.ts'
 import { normalizeCalendarEvent } from '../../src/core/parsing/values/times.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import { moment } from '../../src/core/time.ts'
+import type { Guest, Resources } from '../../src/proxmox/port.ts'
 import backupSchedule from '../../workers/backups/backup-schedule.ts'
 
 /** Lists the backup jobs of Proxmox, or creates one. One that deletes old backups needs an approval. */
@@ -29,10 +31,11 @@ export default defineCommand({
     keep: arg.integer({ min: 1, max: 1000 }).optional(),
   }),
   positionals: ['guests', 'at'],
-  dependentArguments: (values) => ({
-    required: Object.keys(values).length === 0 ? [] : 'pool' in values ? ['at'] : ['guests', 'at'],
-    hidden: [],
-  }),
+  dependentArguments(values) {
+    // Without arguments the command lists the jobs.
+    if (Object.keys(values).length === 0) return { required: [], hidden: [] }
+    return { required: 'pool' in values ? ['at'] : ['guests', 'at'], hidden: [] }
+  },
   text: {
     en: {
       summary: 'List the backup jobs, or schedule one',
@@ -128,67 +131,114 @@ export default defineCommand({
     const { pool, keep } = args
     const at = args.at && normalizeCalendarEvent(args.at)
     const resources = await readResources(proxmox, signal)
-    if (at === undefined) {
-      const jobs = await proxmox.backupJobs({ signal })
-      const unused = new Set(jobs.flatMap(({ vmid, exclude }) => [...vmid, ...exclude]))
-      for (const { vmid } of resources.guests) unused.delete(String(vmid))
-      const rows = jobs.map(({ id, schedule, storage, enabled, 'next-run': next, ...job }) => {
-        const guests = [
-          job.all && say('all'),
-          job.vmid.join(', '),
-          filterText(job),
-          job.exclude.length > 0 && say('except', { vmids: job.exclude.join(', ') }),
-        ]
-        const nextRun = next ? moment(next * 1000, asker) : words.say.unknown
-        return [id, guests.filter(Boolean).join(' '), schedule, storage, enabled ? nextRun : say('disabled')]
-      })
-      const columns = ['ID', words.labels.guests, say('schedule'), words.labels.storage, words.guests.nextRun]
-      return answer({
-        title: say('list', { count: rows.length }),
-        text: say('add'),
-        fields: optionalField(words.say.warning, unused.size > 0 && say('unused', { vmids: [...unused].join(', ') })),
-        ...(rows.length > 0 && { table: { columns, rows } }),
-      })
-    }
+    if (at === undefined) return listJobs(context, resources)
+
     if (!looksLikeCalendarEvent(at)) throw new Refused('bad-schedule', { arg: 'at', at })
-    if (pool !== undefined && args.guests !== undefined)
+    if (pool !== undefined && args.guests !== undefined) {
       throw new Refused('guest-and-filter', { guest: args.guests, filter: filterText({ pool }) })
+    }
+
     const node = someNode(resources)
-    const all = ['all', 'todos'].includes(args.guests?.toLowerCase() ?? '') || undefined
-    const guests = all ? [] : guestsNamed(resources, args.guests ?? '', cluster)
-    const { storage } = chooseBackupStorage(resources.storages, guests[0]?.node ?? node, args.storage)
+    const coversAll = ['all', 'todos'].includes(args.guests?.toLowerCase() ?? '')
+    const namedGuests = coversAll ? [] : guestsNamed(resources, args.guests ?? '', cluster)
+    const { storage } = chooseBackupStorage(resources.storages, namedGuests[0]?.node ?? node, args.storage)
+
     const params = {
-      ...{ all, pool, vmid: guests.map(({ vmid }) => vmid).join(',') || undefined },
-      ...{ schedule: at, storage, mode: 'snapshot', compress: 'zstd' },
+      all: coversAll || undefined,
+      pool,
+      vmid: namedGuests.map(({ vmid }) => vmid).join(',') || undefined,
+      schedule: at,
+      storage,
+      mode: 'snapshot',
+      compress: 'zstd',
       // Without it the retention of the storage would delete backups, which nobody has approved.
       'prune-backups': keep === undefined ? 'keep-all=1' : `keep-last=${keep}`,
     }
-    const warnOfPruning = async (): Promise<string[]> => {
-      const included = resources.guests.filter((one) => all || guests.includes(one) || (pool && one.pool === pool))
-      const storages = resources.storages.filter((one) => one.storage === storage)
-      const { ofEarlierGuests } = await readAllBackups(context, { ...resources, guests: included, storages })
-      // Proxmox prunes the backups of a VM and of a container with the same VMID separately.
-      const affected = included.filter((one) =>
-        ofEarlierGuests.some(({ vmid, kind }) => vmid === one.vmid && kind === one.kind),
-      )
-      const warnings = [say('prunes', { storage })]
-      if (affected.length > 0)
-        warnings.push(say('prunesEarlier', { vmids: affected.map(({ vmid }) => vmid).join(', ') }))
-      return warnings
-    }
+    const job = backupSchedule.job(params)
+
+    const guestsText = coversAll ? say('all') : filterText({ pool }) || listNames(namedGuests, words)
     const minute = findLoneMinute(at)
-    return run(backupSchedule.job(params), {
+    const plan: PlanDetails = {
       title: say('title', { storage, at }),
       node,
       isCumulative: true,
       shows: [
-        { name: words.labels.guests, value: all ? say('all') : filterText({ pool }) || listNames(guests, words) },
+        { name: words.labels.guests, value: guestsText },
         { name: say('schedule'), value: minute === undefined ? at : say('everyHour', { at, minute }) },
         { name: words.labels.storage, value: storage },
         { name: say('retention'), value: keep === undefined ? say('keepsAll') : say('last', { keep }) },
       ],
-      ...(keep !== undefined && { risk: 'destroys', warnings: await warnOfPruning() }),
       explain: { shell: [`pvesh create /cluster/backup ${shellOptions(params)}`], clicks: [say('click')] },
-    })
+    }
+
+    if (keep !== undefined) {
+      const isCovered = (guest: Guest) => coversAll || namedGuests.includes(guest) || (pool && guest.pool === pool)
+      plan.risk = 'destroys'
+      plan.warnings = await warnOfPruning(
+        context,
+        { ...resources, guests: resources.guests.filter(isCovered) },
+        storage,
+      )
+    }
+    return run(job, plan)
   },
 })
+
+async function listJobs(
+  context: WithWords<'all' | 'except' | 'disabled' | 'schedule' | 'list' | 'add' | 'unused'>,
+  resources: Resources,
+): Promise<Plan> {
+  const { proxmox, say, services, asker, signal } = context
+  const words = services.words[asker.language]
+  const jobs = await proxmox.backupJobs({ signal })
+
+  const rows = jobs.map((job) => {
+    const selection = [
+      job.all && say('all'),
+      job.vmid.join(', '),
+      filterText(job),
+      job.exclude.length > 0 && say('except', { vmids: job.exclude.join(', ') }),
+    ]
+    const nextRun = job['next-run'] ? moment(job['next-run'] * 1000, asker) : words.say.unknown
+    return [
+      job.id,
+      selection.filter(Boolean).join(' '),
+      job.schedule,
+      job.storage,
+      job.enabled ? nextRun : say('disabled'),
+    ]
+  })
+  const columns = ['ID', words.labels.guests, say('schedule'), words.labels.storage, words.guests.nextRun]
+
+  const vmidsWithoutGuest = new Set(jobs.flatMap(({ vmid, exclude }) => [...vmid, ...exclude]))
+  for (const { vmid } of resources.guests) vmidsWithoutGuest.delete(String(vmid))
+  const warning = vmidsWithoutGuest.size > 0 && say('unused', { vmids: [...vmidsWithoutGuest].join(', ') })
+
+  const card: Answer = {
+    title: say('list', { count: rows.length }),
+    text: say('add'),
+    fields: optionalField(words.say.warning, warning),
+  }
+  if (rows.length > 0) card.table = { columns, rows }
+  return answer(card)
+}
+
+/** Pruning goes by VMID, so it also deletes the backups of an earlier guest that had the VMID of a covered one. */
+async function warnOfPruning(
+  context: WithWords<'prunes' | 'prunesEarlier'>,
+  covered: Resources,
+  storage: string,
+): Promise<string[]> {
+  const { say } = context
+  const storages = covered.storages.filter((entry) => entry.storage === storage)
+  const { ofEarlierGuests } = await readAllBackups(context, { ...covered, storages })
+
+  // Proxmox prunes the backups of a VM and of a container with the same VMID separately.
+  const affectedVmids = covered.guests
+    .filter((guest) => ofEarlierGuests.some(({ vmid, kind }) => vmid === guest.vmid && kind === guest.kind))
+    .map(({ vmid }) => vmid)
+
+  const warnings = [say('prunes', { storage })]
+  if (affectedVmids.length > 0) warnings.push(say('prunesEarlier', { vmids: affectedVmids.join(', ') }))
+  return warnings
+}

@@ -9,7 +9,7 @@ import {
 } from '../../src/cluster/backups/restore-plan.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { toolOf } from '../../src/cluster/guests/guest.ts'
-import { arg } from '../../src/core/args.ts'
+import { arg, MiB } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
@@ -88,17 +88,21 @@ export default defineCommand({
     const words = services.words[asker.language]
     const plan = await planRestore(context)
     const { resources, original, title, nameWith, shows, rootOnlyKeys } = plan
+
     // Without its lxc.* lines a copy reaches nothing of the node, and can be started.
     const usesRoot = args.root && rootOnlyKeys.some((key) => key !== lxcLinesKey)
     const { order, warnings } = usesRoot ? restoreCompletely(plan, words) : restoreByToken(plan, words)
     if (usesRoot) warnings.push(fill(words.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))
+
+    // A copy that root@pam restores is not started, so it needs no memory.
     const { memory, maxMemory } = resources.nodes.find(({ name }) => name === order.node)!
-    const [freeBytes, needBytes] = [
-      maxMemory - memory,
-      original?.maxMemory ?? parseConfig(plan.archived).memoryMiB * 2 ** 20,
-    ]
-    if (!usesRoot && maxMemory > 0 && freeBytes < needBytes)
+    const freeBytes = maxMemory - memory
+    const needBytes = original?.maxMemory ?? parseConfig(plan.archived).memoryMiB * MiB
+    const lacksMemory = maxMemory > 0 && freeBytes < needBytes
+    if (!usesRoot && lacksMemory) {
       throw new Refused('no-memory-for-copy', { node: order.node, freeBytes, needBytes, guest: args.guest })
+    }
+
     const payload = { ...order, name: nameWith('verify'), original: title, timeoutSeconds: args.timeout }
     const bootSteps = usesRoot ? [] : ['set VMID --delete net0', 'start VMID', 'stop VMID']
     const steps = [...bootSteps, 'destroy VMID'].map((step) => `${toolOf(order)} ${step}`)

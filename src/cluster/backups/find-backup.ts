@@ -30,21 +30,21 @@ export function findNewestBackup(list: OwnedBackups, vmid: number, kind: Backup[
  */
 export function findNamedBackup(list: OwnedBackups, vmid: number, given: string): Backup {
   const all = [...list.backups, ...list.ofEarlierGuests]
+
   // Several exact matches are copies of one backup on different storages.
   const exact = preferSound(all.filter((backup) => backup.volid === given || backupId(backup) === given))
   if (exact) return exact
+
   const matches = all.filter(({ volid }) => volid.includes(given))
   const ids = [...new Set(matches.map(backupId))]
   if (ids.length > 1) {
-    throw new Refused('ambiguous-backup', {
-      vmid,
-      given,
-      count: ids.length,
-      ids: ids.slice(0, suggestedIdCount).join(', '),
-    })
+    const suggestedIds = ids.slice(0, suggestedIdCount).join(', ')
+    throw new Refused('ambiguous-backup', { vmid, given, count: ids.length, ids: suggestedIds })
   }
-  const only = preferSound(matches)
-  if (only) return only
+
+  const match = preferSound(matches)
+  if (match) return match
+
   refuseUnread(list)
   throw new Refused('unknown-backup', { vmid, given })
 }

@@ -29,21 +29,23 @@ const inspectedGuestLimit = 20
 
 const isNamedIn = ({ name }: Guest, { notes }: Backup): boolean => name !== '' && notes.split(/[^\w.-]+/).includes(name)
 
-const ownByHistory = (guest: Guest, backups: readonly Backup[], events: readonly VmidEvent[]): Backup[] =>
+/** The backups that are of this guest according to the tasks that created and deleted its VMID. */
+const selectByHistory = (guest: Guest, backups: readonly Backup[], events: readonly VmidEvent[]): Backup[] =>
   backups.filter(({ kind, madeAt }) => kind === guest.kind && isSameGuestSince(events, madeAt))
 
 /** Without a deletion, the creation time in a VM's configuration says more than a task: a restore brings it along. */
 const isConclusive = (guest: Guest, events: readonly VmidEvent[]): boolean =>
   events.some(({ kind }) => kind === 'deleted' || guest.kind === 'lxc')
 
-function hardwareIds(config: GuestConfig): string[] {
+function listHardwareIds(config: GuestConfig): string[] {
   const ids = [parseOptions(config.smbios1).uuid, ...parseConfig(config).nics.map(({ mac }) => mac)]
   return ids.flatMap((id) => id?.toLowerCase() ?? [])
 }
 
 /** Whether both have MAC addresses or a UUID, and none in common. */
 export function hasOtherHardware(a: GuestConfig, b: GuestConfig): boolean {
-  const [idsOfA, idsOfB] = [hardwareIds(a), hardwareIds(b)]
+  const idsOfA = listHardwareIds(a)
+  const idsOfB = listHardwareIds(b)
   return idsOfA.length > 0 && idsOfB.length > 0 && !idsOfA.some((id) => idsOfB.includes(id))
 }
 
@@ -51,13 +53,15 @@ export function hasOtherHardware(a: GuestConfig, b: GuestConfig): boolean {
 export const looksLikeOtherGuest = (a: GuestConfig, b: GuestConfig): boolean =>
   (a.name ?? a.hostname) !== (b.name ?? b.hostname) && hasOtherHardware(a, b)
 
-/** For a guest that is older than the task lists, the configurations have to tell. */
-async function ownByConfig(context: Context, guest: Guest, backups: readonly Backup[]): Promise<Backup[]> {
+/** The backups that are of this guest according to the configurations. It is older than the task lists. */
+async function selectByConfig(context: Context, guest: Guest, backups: readonly Backup[]): Promise<Backup[]> {
   const config = await context.proxmox.guestConfig(guest, { signal: context.signal })
   const { createdAtSeconds = 0 } = parseConfig(config)
   const candidates = backups.filter(({ kind, madeAt }) => kind === guest.kind && madeAt >= createdAtSeconds)
+
   const doubtful = candidates.find((backup) => !isNamedIn(guest, backup))
   if (!doubtful) return candidates
+
   const archived = await readBackupConfig(context, doubtful)
   if (!archived || !looksLikeOtherGuest(archived, config)) return candidates
   return candidates.filter(({ madeAt }) => madeAt > doubtful.madeAt)
@@ -68,15 +72,18 @@ export const isOnOnlineNode = ({ nodes }: Resources, { node }: Guest): boolean =
 
 /** The backups of the guest that has this VMID. If none has it, all backups of the VMID. */
 export async function readGuestBackups(context: Context, resources: Resources, vmid: number): Promise<GuestBackups> {
-  const { backups: all, unread, disabled } = await readBackups(context, resources)
-  const ofVmid = all.filter((backup) => backup.vmid === vmid)
-  const guest = resources.guests.find((one) => one.vmid === vmid)
-  if (!guest || ofVmid.length === 0)
+  const { backups: allBackups, unread, disabled } = await readBackups(context, resources)
+  const ofVmid = allBackups.filter((backup) => backup.vmid === vmid)
+  const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
+  if (!guest || ofVmid.length === 0) {
     return { backups: ofVmid, ofEarlierGuests: [], unread, disabled, hasHistory: false }
+  }
+
   const events = (await readVmidEvents(context.proxmox, resources, [vmid])).get(vmid)!
   const hasHistory = isConclusive(guest, events)
   const needsConfig = !hasHistory && isOnOnlineNode(resources, guest)
-  const backups = needsConfig ? await ownByConfig(context, guest, ofVmid) : ownByHistory(guest, ofVmid, events)
+  const backups = needsConfig ? await selectByConfig(context, guest, ofVmid) : selectByHistory(guest, ofVmid, events)
+
   const ofEarlierGuests = ofVmid.filter((backup) => !backups.includes(backup))
   return { backups, ofEarlierGuests, unread, disabled, hasHistory }
 }
@@ -84,35 +91,49 @@ export async function readGuestBackups(context: Context, resources: Resources, v
 /** The same for all guests. Configurations are read only where the newest backup gives reason to doubt. */
 export async function readAllBackups(context: Context, resources: Resources): Promise<AllBackups> {
   const { backups, unread, disabled } = await readBackups(context, resources)
+
   const backupsByVmid = new Map(resources.guests.map(({ vmid }): [number, Backup[]] => [vmid, []]))
   for (const backup of backups) backupsByVmid.get(backup.vmid)?.push(backup)
-  const guests = resources.guests.filter(({ vmid }) => backupsByVmid.get(vmid)!.length > 0)
-  const eventsByVmid = await readVmidEvents(
-    context.proxmox,
-    resources,
-    guests.map(({ vmid }) => vmid),
-  )
-  const unchecked: Guest[] = []
-  let inspectedCount = 0
-  const lists = await requestEach(guests, async (guest) => {
-    const [ofVmid, events] = [backupsByVmid.get(guest.vmid)!, eventsByVmid.get(guest.vmid)!]
-    const own = ownByHistory(guest, ofVmid, events)
-    const isCertain = isConclusive(guest, events) || (own[0] !== undefined && isNamedIn(guest, own[0]))
-    if (isCertain) return own
-    if (isOnOnlineNode(resources, guest) && ++inspectedCount <= inspectedGuestLimit) {
-      const inspected = await ownByConfig(context, guest, ofVmid).catch(() => undefined)
-      if (inspected) return inspected
-    }
-    if (own.length > 0) unchecked.push(guest)
-    return own
-  })
-  const own = new Set(lists.flat())
-  const isOfEarlierGuest = (backup: Backup): boolean => backupsByVmid.has(backup.vmid) && !own.has(backup)
+  const { ofCurrentGuests, unchecked } = await selectForEachGuest(context, resources, backupsByVmid)
+
+  const isOfEarlierGuest = (backup: Backup): boolean => backupsByVmid.has(backup.vmid) && !ofCurrentGuests.has(backup)
   return {
-    backups: backups.filter((one) => !isOfEarlierGuest(one)),
+    backups: backups.filter((backup) => !isOfEarlierGuest(backup)),
     ofEarlierGuests: backups.filter(isOfEarlierGuest),
     unread,
     disabled,
     unchecked,
   }
+}
+
+async function selectForEachGuest(
+  context: Context,
+  resources: Resources,
+  backupsByVmid: ReadonlyMap<number, Backup[]>,
+): Promise<{ ofCurrentGuests: Set<Backup>; unchecked: Guest[] }> {
+  const guests = resources.guests.filter(({ vmid }) => backupsByVmid.get(vmid)!.length > 0)
+  const vmids = guests.map(({ vmid }) => vmid)
+  const eventsByVmid = await readVmidEvents(context.proxmox, resources, vmids)
+
+  const unchecked: Guest[] = []
+  let inspectionsLeft = inspectedGuestLimit
+  const selections = await requestEach(guests, async (guest) => {
+    const ofVmid = backupsByVmid.get(guest.vmid)!
+    const events = eventsByVmid.get(guest.vmid)!
+
+    const byHistory = selectByHistory(guest, ofVmid, events)
+    const [newest] = byHistory
+    const isCertain = isConclusive(guest, events) || (newest !== undefined && isNamedIn(guest, newest))
+    if (isCertain) return byHistory
+
+    if (isOnOnlineNode(resources, guest) && inspectionsLeft > 0) {
+      inspectionsLeft--
+      const byConfig = await selectByConfig(context, guest, ofVmid).catch(() => undefined)
+      if (byConfig) return byConfig
+    }
+
+    if (byHistory.length > 0) unchecked.push(guest)
+    return byHistory
+  })
+  return { ofCurrentGuests: new Set(selections.flat()), unchecked }
 }

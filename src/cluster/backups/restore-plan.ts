@@ -6,15 +6,27 @@ import { findNode, readResources, seenNow } from '../../core/guests/find.ts'
 import { fill } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
-import type { Guest, GuestConfig, Resources } from '../../proxmox/port.ts'
+import type { Guest, GuestConfig, Resources, StorageOnNode } from '../../proxmox/port.ts'
 import { parseConfig } from '../guests/config/parse.ts'
-import { openFirst, readClosedNodes, refuseClosedChoice, warnOfClosedNode } from '../guests/create/closed-nodes.ts'
+import {
+  type ClosedNodes,
+  openFirst,
+  readClosedNodes,
+  refuseClosedChoice,
+  warnOfClosedNode,
+} from '../guests/create/closed-nodes.ts'
 import { guestTitle, nameKey } from '../guests/guest.ts'
 import type { WithWords } from '../guests/guest-command.ts'
 import { isSameStorage, storageLabel } from '../storage/volumes.ts'
 import { type Backup, backupId, describeBackup, readBackupConfig, vmidOf } from './backups.ts'
 import { findNamedBackup, findNewestBackup } from './find-backup.ts'
-import { hasOtherHardware, isOnOnlineNode, looksLikeOtherGuest, readGuestBackups } from './ownership.ts'
+import {
+  type GuestBackups,
+  hasOtherHardware,
+  isOnOnlineNode,
+  looksLikeOtherGuest,
+  readGuestBackups,
+} from './ownership.ts'
 import { findRootOnlyKeys, type RestoreOrder } from './restore.ts'
 import { describeDisks, isOnOneStorage, mountParams, type Placement, placeDisks } from './restore-storage.ts'
 
@@ -49,57 +61,23 @@ export interface RestorePlan extends ChosenBackup {
   shows: Field[]
 }
 
-async function chooseBackup(context: Context, resources: Resources): Promise<ChosenBackup> {
-  const { args, proxmox, cluster, services, asker, signal } = context
-  const { backups: texts, guests: guestTexts } = services.words[asker.language]
-  const vmid = vmidOf(resources, args.guest, cluster)
-  const guest = resources.guests.find((one) => one.vmid === vmid)
-  const list = await readGuestBackups(context, resources, vmid)
-  const backup =
-    args.backup === undefined ? findNewestBackup(list, vmid, guest?.kind) : findNamedBackup(list, vmid, args.backup)
-  const archived = (await readBackupConfig(context, backup)) ?? {}
-  const current = guest && isOnOnlineNode(resources, guest) ? await proxmox.guestConfig(guest, { signal }) : {}
-  const warnings: string[] = []
-  if (list.unread.length > 0) warnings.push(fill(guestTexts.backupsUnread, { storages: list.unread.join(', ') }))
-  if (Object.keys(archived).length === 0) warnings.push(texts.configUnread)
-  if (backup.isDamaged) warnings.push(texts.isDamaged)
-  const [newest = backup] = list.backups
-  if (args.backup === undefined && newest !== backup)
-    warnings.push(fill(texts.skippedDamaged, { id: backupId(newest) }))
-  const isOfEarlierGuest =
-    list.ofEarlierGuests.includes(backup) || (!list.hasHistory && looksLikeOtherGuest(archived, current))
-  if (guest && isOfEarlierGuest) {
-    warnings.push(fill(texts.ofEarlierGuest, { vmid, guest: guestTitle(guest) }))
-    return { backup, original: undefined, archived, current: {}, warnings }
-  }
-  if (!list.hasHistory && hasOtherHardware(archived, current)) warnings.push(fill(texts.otherHardware, { vmid }))
-  return { backup, original: guest, archived, current, warnings }
-}
-
 /**
  * Finds the backup that a person means, and a node and storages for its disks: by default those of the original.
  * @throws Refused `backup-elsewhere`, `only-closed-node`, and as `findNewestBackup`, `findNamedBackup` and `placeDisks`
  */
 export async function planRestore(context: Context): Promise<RestorePlan> {
-  const { args, proxmox, cluster, services, asker, signal } = context
+  const { args, proxmox, services, asker, signal } = context
   const words = services.words[asker.language]
   const resources = await readResources(proxmox, signal)
+
   const chosen = await chooseBackup(context, resources)
   const { backup, original, archived, current } = chosen
-  const { vmid, kind, storage: source } = backup
+  const { vmid, kind } = backup
+
   const storages = seenNow(resources.storages, resources.nodes).filter(({ status }) => status === 'available')
-  const nodes = storages.filter((one) => isSameStorage(source, one)).map((one) => one.node)
   const closed = await readClosedNodes(context, resources.nodes)
-  const usualNode = nodes.find((one) => one === original?.node) ?? source.node
-  // A guest that is overwritten stays on its node.
-  const isChosenHere = args.node === undefined && !args.overwrite
-  const [best] = openFirst(
-    [usualNode, ...nodes.toSorted()].map((name) => ({ name })),
-    closed,
-  )
-  const node = findNode(resources.nodes, isChosenHere ? best!.name : (args.node ?? usualNode), cluster).name
-  if (isChosenHere) refuseClosedChoice(node, closed)
-  if (!nodes.includes(node)) throw new Refused('backup-elsewhere', { storage: storageLabel(source), node, vmid })
+  const node = chooseRestoreNode(context, chosen, { nodes: resources.nodes, storages, closed })
+
   const name = original?.name ?? archived[nameKey(kind)] ?? ''
   return {
     ...chosen,
@@ -118,13 +96,78 @@ export async function planRestore(context: Context): Promise<RestorePlan> {
   }
 }
 
+async function chooseBackup(context: Context, resources: Resources): Promise<ChosenBackup> {
+  const { args, proxmox, cluster, services, asker, signal } = context
+  const { backups: texts } = services.words[asker.language]
+  const vmid = vmidOf(resources, args.guest, cluster)
+  const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
+
+  const list = await readGuestBackups(context, resources, vmid)
+  const backup =
+    args.backup === undefined ? findNewestBackup(list, vmid, guest?.kind) : findNamedBackup(list, vmid, args.backup)
+  const archived = (await readBackupConfig(context, backup)) ?? {}
+  const current = guest && isOnOnlineNode(resources, guest) ? await proxmox.guestConfig(guest, { signal }) : {}
+  const warnings = warnOfDoubtfulBackup(context, list, { backup, archived })
+
+  // Without the history of the VMID, only the configurations can tell whose backup it is.
+  const isOfEarlierGuest =
+    list.ofEarlierGuests.includes(backup) || (!list.hasHistory && looksLikeOtherGuest(archived, current))
+  if (guest && isOfEarlierGuest) {
+    warnings.push(fill(texts.ofEarlierGuest, { vmid, guest: guestTitle(guest) }))
+    return { backup, original: undefined, archived, current: {}, warnings }
+  }
+
+  if (!list.hasHistory && hasOtherHardware(archived, current)) warnings.push(fill(texts.otherHardware, { vmid }))
+  return { backup, original: guest, archived, current, warnings }
+}
+
+function warnOfDoubtfulBackup(
+  { args, services, asker }: Context,
+  { backups, unread }: GuestBackups,
+  { backup, archived }: Pick<ChosenBackup, 'backup' | 'archived'>,
+): string[] {
+  const words = services.words[asker.language]
+  const warnings: string[] = []
+  if (unread.length > 0) warnings.push(fill(words.guests.backupsUnread, { storages: unread.join(', ') }))
+  if (Object.keys(archived).length === 0) warnings.push(words.backups.configUnread)
+  if (backup.isDamaged) warnings.push(words.backups.isDamaged)
+
+  const [newest = backup] = backups
+  const hasSkippedNewest = args.backup === undefined && newest !== backup
+  if (hasSkippedNewest) warnings.push(fill(words.backups.skippedDamaged, { id: backupId(newest) }))
+  return warnings
+}
+
+/** A node that can read the backup: the named one, else that of the original unless it is drained or in maintenance mode. */
+function chooseRestoreNode(
+  { args, cluster }: Context,
+  { backup, original }: ChosenBackup,
+  { nodes, storages, closed }: { nodes: Resources['nodes']; storages: StorageOnNode[]; closed: ClosedNodes },
+): string {
+  const nodesWithBackup = storages.filter((entry) => isSameStorage(backup.storage, entry)).map(({ node }) => node)
+  const usualNode = nodesWithBackup.find((name) => name === original?.node) ?? backup.storage.node
+
+  let node: string
+  if (args.node !== undefined || args.overwrite) {
+    // A guest that is overwritten stays on its node.
+    node = findNode(nodes, args.node ?? usualNode, cluster).name
+  } else {
+    const candidates = [usualNode, ...nodesWithBackup.toSorted()].map((name) => ({ name }))
+    node = findNode(nodes, openFirst(candidates, closed)[0]!.name, cluster).name
+    refuseClosedChoice(node, closed)
+  }
+
+  if (nodesWithBackup.includes(node)) return node
+  throw new Refused('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid: backup.vmid })
+}
+
 /** A restore before its guest has a name, with what people should know about the way it is done. */
 export interface RestoreMethod {
   order: Omit<RestoreOrder, 'name'>
   warnings: string[]
 }
 
-function plainOrder({ backup: { volid, kind }, node, placement }: RestorePlan): RestoreMethod['order'] {
+function createBaseOrder({ backup: { volid, kind }, node, placement }: RestorePlan): RestoreMethod['order'] {
   const order = { volid, kind, node, storage: placement.storage }
   return kind === 'qemu' || isOnOneStorage(placement) ? order : { ...order, mounts: mountParams(placement) }
 }
@@ -132,11 +175,15 @@ function plainOrder({ backup: { volid, kind }, node, placement }: RestorePlan): 
 /** Restores everything in the backup, as root@pam where that is needed. */
 export function restoreCompletely(plan: RestorePlan, words: Words): RestoreMethod {
   const { rootOnlyKeys, archived } = plan
-  const order = plainOrder(plan)
+  const order = createBaseOrder(plan)
   if (rootOnlyKeys.length === 0) return { order, warnings: [] }
+
   order.rootOnlyKeys = rootOnlyKeys
-  if (order.mounts)
-    order.hostMounts = Object.fromEntries(parseConfig(archived).hostPaths.map(({ key }) => [key, archived[key]!]))
+  if (order.mounts) {
+    const { hostPaths } = parseConfig(archived)
+    order.hostMounts = Object.fromEntries(hostPaths.map(({ key }) => [key, archived[key]!]))
+  }
+
   const warnings = [fill(words.backups.needsRoot, { keys: rootOnlyKeys.join(', ') })]
   if (order.kind === 'lxc') warnings.push(words.backups.withoutRoot)
   return { order, warnings }
@@ -148,13 +195,14 @@ export function restoreCompletely(plan: RestorePlan, words: Words): RestoreMetho
  */
 export function restoreByToken(plan: RestorePlan, words: Words): RestoreMethod {
   const { rootOnlyKeys, archived, placement, backup } = plan
-  const order = plainOrder(plan)
+  const order = createBaseOrder(plan)
   const { devices, hostPaths } = parseConfig(archived)
   const keys = rootOnlyKeys.join(', ')
-  if (devices.some(({ key, kind }) => kind === 'host' && rootOnlyKeys.includes(key))) {
-    throw new Refused('restore-needs-root', { keys, vmid: backup.vmid, id: backupId(backup) })
-  }
+
+  const hasNodeDevice = devices.some(({ key, kind }) => kind === 'host' && rootOnlyKeys.includes(key))
+  if (hasNodeDevice) throw new Refused('restore-needs-root', { keys, vmid: backup.vmid, id: backupId(backup) })
   if (rootOnlyKeys.length === 0 || order.kind === 'qemu') return { order, warnings: [] }
+
   // Given its volumes one by one, Proxmox ignores the mount points in the backup.
   if (hostPaths.length > 0) order.mounts = mountParams(placement)
   return { order, warnings: [fill(words.backups.leftOut, { keys })] }
