@@ -5,7 +5,7 @@ import { Refused } from '../../src/core/errors.ts'
 import { type MessageError, optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
-import { defineWorker, inRound, type JobRequest, type PartResult } from '../../src/core/worker.ts'
+import { defineWorker, inRound, type JobRequest, type Outcome, type PartResult } from '../../src/core/worker.ts'
 import backupRun from '../backups/backup-run.ts'
 import guestKeep from './guest-keep.ts'
 import guestPower from './guest-power.ts'
@@ -20,19 +20,19 @@ const workers = {
   'backup-run': backupRun,
 }
 
-const partsOf = ({ worker, guests, options }: BulkOrder): JobRequest[] =>
+const listParts = ({ worker, guests, options }: BulkOrder): JobRequest[] =>
   guests.map((guest) => workers[worker].job({ ...options, ...guest } as never))
 
-const mostListedReasons = 10
+const maxListedReasons = 10
 
 /** Each reason is listed once, with its guests. @param errors one for each guest */
-function allFailed(guests: BulkOrder['guests'], errors: readonly MessageError[], words: Words): Refused {
+function explainTotalFailure(guests: BulkOrder['guests'], errors: readonly MessageError[], words: Words): Refused {
   const reasons = errors.map(({ says, raw = '' }) => `${says} ${raw}`.trim())
   const lines = [...new Set(reasons)].map((reason) => {
     const affected = guests.filter((_, i) => reasons[i] === reason)
     return `${listNames(affected, words)}: ${reason}`
   })
-  if (lines.length > mostListedReasons) lines.splice(mostListedReasons, lines.length, '…')
+  if (lines.length > maxListedReasons) lines.splice(maxListedReasons, lines.length, '…')
   return new Refused('all-failed', { count: guests.length, reasons: lines.join('\n'), nextStep: errors[0]?.hint })
 }
 
@@ -41,7 +41,7 @@ export default defineWorker({
   payload: BulkOrder,
   // Each command also names the worker for a single guest, with its privileges.
   needs: [reads.guests],
-  parts: partsOf,
+  parts: listParts,
   locks: ({ guests }) => guests.flatMap(lockGuest),
   text: {
     en: {
@@ -83,36 +83,38 @@ export default defineWorker({
   },
   async run({ payload, parallelParts, say, words }) {
     const { guests, title, limit } = payload
-    const results = await parallelParts('each', partsOf(payload), limit)
+    const results = await parallelParts('each', listParts(payload), limit)
+
     const errors = results.flatMap(({ error }) => error ?? [])
-    if (errors.length === guests.length) throw allFailed(guests, errors, words)
+    if (errors.length === guests.length) throw explainTotalFailure(guests, errors, words)
+
     const rows = results.flatMap(({ error, warnings = [] }, i) => {
       const problem = (error ? [error.says, error.raw ?? ''] : warnings).join(' ').trim()
       return problem === '' ? [] : [[guestTitle(guests[i]!), problem, error?.hint ?? '']]
     })
     const skipped = guests.filter((_, i) => results[i]?.isSkipped)
-    const outcome = {
-      values: {
-        title,
-        result: say(skipped.length === guests.length ? 'nothing' : 'count', {
-          done: guests.length - rows.length,
-          count: guests.length,
-        }),
-      },
+
+    const counts = { done: guests.length - rows.length, count: guests.length }
+    const result = say(skipped.length === guests.length ? 'nothing' : 'count', counts)
+    const outcome: Outcome = {
+      values: { title, result },
       fields: optionalField(say('skipped'), listNames(skipped, words)),
     }
-    if (rows.length === 0) return outcome
-    const table = { columns: ['Guest', say('problem'), words.guests.nextStep], rows }
-    return { ...outcome, table, warnings: [say('problems', { count: rows.length })] }
+    if (rows.length > 0) {
+      outcome.table = { columns: ['Guest', say('problem'), words.guests.nextStep], rows }
+      outcome.warnings = [say('problems', { count: rows.length })]
+    }
+    return outcome
   },
   async leftovers({ payload, results, say, words }) {
-    const stateOf = (n: number) => {
+    const findPartState = (n: number) => {
       const stored = results[inRound('each', n)] as { result: PartResult } | undefined
       if (stored) return stored.result.error ? 'leftFailed' : 'leftDone'
       return `${n}/find` in results ? 'leftBegun' : 'leftWaiting'
     }
+
     return (['leftDone', 'leftFailed', 'leftBegun', 'leftWaiting'] as const).flatMap((state) => {
-      const guests = payload.guests.filter((_, i) => stateOf(i + 1) === state)
+      const guests = payload.guests.filter((_, i) => findPartState(i + 1) === state)
       return guests.length === 0 ? [] : say(state, { names: listNames(guests, words) })
     })
   },

@@ -11,7 +11,7 @@ import type { GuestRef, ProxmoxWriter } from '../../src/proxmox/port.ts'
 export default defineWorker({
   payload: GuestId.extend({
     snapshot: z.string().optional(),
-    /** Seconds from now. Absent: it never expires. */
+    /** Seconds from now. Without a lifetime it never expires. */
     lifetime: z.int().optional(),
   }),
   needs: [{ path: '/vms/{vmid}', privileges: ['VM.Config.Options', 'VM.Snapshot'] }],
@@ -29,11 +29,15 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, job, expiries, step, change, words } = context
     const { snapshot, vmid } = payload
-    const at = expiryOf(context)
+    const expiresAt = expiryOf(context)
     const guest = await locateGuest(context)
+
     const effect =
-      snapshot === undefined ? expiryChange(proxmox, guest, at) : snapshotExpiryChange(proxmox, guest, snapshot, at)
+      snapshot === undefined
+        ? expiryChange(proxmox, guest, expiresAt)
+        : snapshotExpiryChange(proxmox, guest, snapshot, expiresAt)
     await change('change', effect)
+
     return step('check', async () => {
       if (!(await effect.isDone())) throw new Refused('not-there-after', { what: words.guests.expires })
       // A restore could bring the old date back into the description, and with it the old question.
@@ -48,14 +52,14 @@ function snapshotExpiryChange(
   proxmox: ProxmoxWriter,
   guest: GuestRef,
   snapshot: string,
-  at: number | undefined,
+  expiresAt: number | undefined,
 ): ChangeEffect {
   const readDescription = async (): Promise<string | undefined> =>
     findSnapshot(await proxmox.snapshots(guest), snapshot, guest.vmid).description
   return {
     call: `PUT /nodes/{node}/${guest.kind}/{vmid}/snapshot/{snapname}/config`,
     id: String(guest.vmid),
-    isDone: async () => expiryIn(await readDescription()) === at,
-    send: async () => proxmox.describeSnapshot(guest, snapshot, withExpiry(await readDescription(), at)),
+    isDone: async () => expiryIn(await readDescription()) === expiresAt,
+    send: async () => proxmox.describeSnapshot(guest, snapshot, withExpiry(await readDescription(), expiresAt)),
   }
 }

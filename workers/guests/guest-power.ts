@@ -3,17 +3,19 @@ import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, lockGuest, taskType } from '../../src/cluster/guests/guest-job.ts'
 import { type PowerAction, stateAfter } from '../../src/cluster/guests/power-command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type Outcome } from '../../src/core/worker.ts'
 import type { GuestState, Proxmox } from '../../src/proxmox/port.ts'
 
 const actions = Object.keys(stateAfter) as [PowerAction, ...PowerAction[]]
 
 /** Proxmox's task types. HA takes over a start or stop of a guest that it manages. */
-function taskTypes(kind: 'qemu' | 'lxc', action: PowerAction): string[] {
+function listTaskTypes(kind: 'qemu' | 'lxc', action: PowerAction): string[] {
   if (action === 'suspend') return ['qmpause']
-  const own = taskType({ kind }, action)
-  if (action === 'start') return [own, 'hastart']
-  return action === 'stop' || action === 'shutdown' ? [own, 'hastop'] : [own]
+
+  const directType = taskType({ kind }, action)
+  if (action === 'start') return [directType, 'hastart']
+  if (action === 'stop' || action === 'shutdown') return [directType, 'hastop']
+  return [directType]
 }
 
 /** The HA manager works in rounds of 10 s, and so does the HA service of the node. */
@@ -77,46 +79,55 @@ export default defineWorker({
   },
   async run({ payload, proxmox, job, step, effect, follow, until, say, words }) {
     const { vmid, kind, name, action, timeoutSeconds, force } = payload
+
     const { node, isSkipped } = await step('find', async () => {
       const guest = await findSameGuest(proxmox, payload, job.cluster)
       const status = payload.maySkip && (await proxmox.guestState(guest)).status
       return { node: guest.node, isSkipped: status === (action === 'start' ? 'running' : 'stopped') }
     })
     if (isSkipped) return { isSkipped }
+
     const upid = await effect('act', {
       node,
-      types: taskTypes(kind, action),
+      types: listTaskTypes(kind, action),
       id: String(vmid),
       send: () => proxmox.guestPower({ node, kind, vmid }, action, { timeout: timeoutSeconds, forceStop: force }),
     })
     const end = await follow('act', upid)
+
     const guest = guestTitle(payload)
     const wanted = stateAfter[action]
     // The task type tells whether HA took it over. The HA configuration may have changed since.
     const isDoneByHa = (upid.split(':')[5] ?? '').startsWith('ha')
+
     return step('check', async () => {
-      if (isDoneByHa) {
-        const withinMs = haTimeoutMs + (timeoutSeconds ?? 0) * 1000
-        const found = await until(() => nodeWhere(proxmox, payload, wanted), { everyMs: 2000, withinMs })
-        if (found === undefined) {
-          return { values: { guest, now: say('waiting') }, warnings: [say('late', { vmid })] }
-        }
-        const fields = found === node ? [] : [{ name: words.labels.node, value: found }]
-        return { values: { guest, now: say(`did-${action}`, { node: found }) }, fields }
-      }
-      if (action === 'reboot') {
-        const isBack = () => hasRebooted(proxmox, { node, kind, vmid }, end.starttime)
-        if (!(await until(isBack, { everyMs: 1000, withinMs: rebootTimeoutMs }))) {
-          throw new Refused('not-back', { name, vmid })
-        }
-      } else {
-        const state = await proxmox.guestState({ node, kind, vmid })
-        if (action === 'resume' ? state.status !== 'running' : !isIn(wanted, state)) {
-          throw new Refused('not-there-after', { what: `${guest}: ${words.guestStates[wanted]}` })
-        }
-      }
+      if (isDoneByHa) return waitForHa()
+
+      if (action === 'reboot') await waitForReboot()
+      else await checkState()
       return { values: { guest, now: say(`did-${action}`, { node }) } }
     })
+
+    async function waitForHa(): Promise<Outcome> {
+      const withinMs = haTimeoutMs + (timeoutSeconds ?? 0) * 1000
+      const finalNode = await until(() => findNodeWithState(proxmox, payload, wanted), { everyMs: 2000, withinMs })
+      if (finalNode === undefined) return { values: { guest, now: say('waiting') }, warnings: [say('late', { vmid })] }
+
+      const fields = finalNode === node ? [] : [{ name: words.labels.node, value: finalNode }]
+      return { values: { guest, now: say(`did-${action}`, { node: finalNode }) }, fields }
+    }
+
+    async function waitForReboot(): Promise<void> {
+      const checkUptime = () => hasRebooted(proxmox, { node, kind, vmid }, end.starttime)
+      const isBack = await until(checkUptime, { everyMs: 1000, withinMs: rebootTimeoutMs })
+      if (!isBack) throw new Refused('not-back', { name, vmid })
+    }
+
+    async function checkState(): Promise<void> {
+      const state = await proxmox.guestState({ node, kind, vmid })
+      const hasWantedState = action === 'resume' ? state.status === 'running' : isInState(wanted, state)
+      if (!hasWantedState) throw new Refused('not-there-after', { what: `${guest}: ${words.guestStates[wanted]}` })
+    }
   },
   leftovers: describeGuestNow,
 })
@@ -124,11 +135,11 @@ export default defineWorker({
 type PowerState = (typeof stateAfter)[PowerAction]
 
 /** A VM that is starting or paused counts as running: it has a process on its node. */
-const isIn = (wanted: PowerState, { status }: GuestState) =>
+const isInState = (wanted: PowerState, { status }: GuestState) =>
   wanted === 'running' ? status !== 'stopped' && status !== 'unknown' : status === wanted
 
-/** The node on which the guest is in the wanted state: HA may have started it elsewhere. Undefined: not yet, or unreadable. */
-async function nodeWhere(
+/** The node on which the guest is in the wanted state, if it is by now. HA may have started it elsewhere. */
+async function findNodeWithState(
   proxmox: Proxmox,
   { vmid, kind }: { vmid: number; kind: 'qemu' | 'lxc' },
   wanted: PowerState,
@@ -137,7 +148,7 @@ async function nodeWhere(
     const { guests } = await proxmox.resources()
     const guest = guests.find((candidate) => candidate.vmid === vmid)
     if (!guest) return undefined
-    return isIn(wanted, await proxmox.guestState({ node: guest.node, kind, vmid })) ? guest.node : undefined
+    return isInState(wanted, await proxmox.guestState({ node: guest.node, kind, vmid })) ? guest.node : undefined
   } catch {
     return undefined
   }

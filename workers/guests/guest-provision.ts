@@ -30,12 +30,12 @@ export default defineWorker({
     vmid: z.int().min(100).optional(),
     /** The image or template, if the node does not have it yet. */
     download: storageDownload.payload.optional(),
-    /** Of the call that creates it. */
+    /** The parameters of the call that creates the guest. */
     params: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).optional()),
     /** The disk of a VM is as large as its image at first. */
     diskBytes: z.number().optional(),
     start: z.boolean(),
-    /** Absent: it gets one by DHCP. */
+    /** A guest without a fixed address gets one by DHCP. */
     address: z.string().optional(),
     /** Who can log in with an SSH key. */
     user: z.string().optional(),
@@ -48,7 +48,11 @@ export default defineWorker({
     asksAgent,
     { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
   ],
-  locks: (payload) => [...lockGuest(payload), ...(payload.download ? storageDownload.locks(payload.download) : [])],
+  locks(payload) {
+    const locks = lockGuest(payload)
+    if (payload.download) locks.push(...storageDownload.locks(payload.download))
+    return locks
+  },
   hasActed: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
   text: {
@@ -78,15 +82,18 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, step, effect, follow, words } = context
     const { kind, name, params, download, diskBytes, user } = payload
+
     const guest = await resumeOrCreate(context, async () => {
       if (download) await follow('download', await effect('download', downloadEffect(proxmox, download)))
       return createGuest(context, { kind, action: 'create', params })
     })
     const { vmid, node } = guest
     const values = { guest: guestTitle({ ...guest, name }), node }
+
     const fields = await scheduleExpiry(context, { ...guest, name })
     if (diskBytes !== undefined) await growDisk(context, guest, { disk: 'scsi0', bytes: diskBytes })
     if (!payload.start) return { values, fields, actions: [guestButton('vm start', vmid, words)] }
+
     await startNewGuest(context, guest)
     return step('address', async () => {
       const address = payload.address ?? (await waitForAddress(context, guest))

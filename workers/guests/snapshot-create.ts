@@ -40,6 +40,7 @@ export default defineWorker({
     const { payload, proxmox, step, words } = context
     const { snapshot } = payload
     const guest = await locateGuest(context)
+
     const params = {
       snapname: snapshot,
       description: withExpiry(payload.description, expiryOf(context)) || undefined,
@@ -50,6 +51,7 @@ export default defineWorker({
       type: taskType(guest, 'snapshot'),
       send: () => proxmox.createSnapshot(guest, params),
     })
+
     return step('check', async () => {
       if (!(await readGuestSnapshot(proxmox, guest, snapshot))) throw new Refused('not-there-after', { what: snapshot })
       return {
@@ -61,11 +63,11 @@ export default defineWorker({
   },
   async leftovers(context) {
     const { payload, proxmox, job } = context
-    const exists = await readGuestSnapshot(
-      proxmox,
-      await findSameGuest(proxmox, payload, job.cluster),
-      payload.snapshot,
-    )
-    return [...(await describeGuestNow(context)), ...(exists ? [`Snapshot ${payload.snapshot}`] : [])]
+    const guest = await findSameGuest(proxmox, payload, job.cluster)
+    const snapshot = await readGuestSnapshot(proxmox, guest, payload.snapshot)
+
+    const lines = await describeGuestNow(context)
+    if (snapshot) lines.push(`Snapshot ${payload.snapshot}`)
+    return lines
   },
 })

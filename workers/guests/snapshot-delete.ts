@@ -33,13 +33,16 @@ export default defineWorker({
     const { snapshot, vmid } = payload
     const values = { guest: guestTitle(payload), snapshot }
     const guest = await locateGuest(context)
+
     const exists = async () => (await readGuestSnapshot(proxmox, guest, snapshot)) !== undefined
     if (!(await step('delete', exists))) return { values, isSkipped: true }
+
     await runTask(context, 'delete', {
       guest,
       type: taskType(guest, 'delsnapshot'),
       send: () => proxmox.deleteSnapshot(guest, snapshot),
     })
+
     if (await step('check', exists)) throw new Refused('still-set', { what: snapshot, vmid })
     return { values }
   },

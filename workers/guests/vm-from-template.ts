@@ -65,13 +65,16 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, step, change, words } = context
     const { name, user } = payload
+
     const guest = await resumeOrCreate(context, () => cloneGuest(context))
     const { vmid, node } = guest
     const values = { guest: guestTitle({ ...guest, name }), node }
+
     const fields = await scheduleExpiry(context, { ...guest, name })
     await configure()
     if (payload.resize) await growDisk(context, guest, payload.resize)
     if (!payload.start) return { values, fields, actions: [guestButton('vm start', vmid, words)] }
+
     await startNewGuest(context, guest)
     return step('address', async () => {
       let { address } = payload
@@ -82,13 +85,15 @@ export default defineWorker({
 
     async function configure(): Promise<void> {
       const readMissing = async (): Promise<Record<string, string>> =>
-        missingSettings(payload, await proxmox.guestConfig(guest))
+        findMissingSettings(payload, await proxmox.guestConfig(guest))
+
       await change('configure', {
         call: 'PUT /nodes/{node}/qemu/{vmid}/config',
         id: String(vmid),
         isDone: async () => Object.keys(await readMissing()).length === 0,
         send: async () => proxmox.updateGuest(guest, await readMissing()),
       })
+
       const missingKeys = await step('configure', async () => Object.keys(await readMissing()), 2)
       if (missingKeys.length > 0) throw new Refused('not-there-after', { what: missingKeys.join(', ') })
     }
@@ -100,10 +105,13 @@ export default defineWorker({
 })
 
 /** The settings of the order that the clone does not have yet. Its network card keeps the MAC address that the clone got. */
-function missingSettings({ settings, nic }: TemplateOrder, config: GuestConfig): Record<string, string> {
+function findMissingSettings({ settings, nic }: TemplateOrder, config: GuestConfig): Record<string, string> {
   const wanted = { ...settings }
-  if (nic)
-    wanted[nic.key] = printOptions({ ...parseOptions(config[nic.key] ?? 'virtio'), bridge: nic.bridge, tag: nic.vlan })
+  if (nic) {
+    const current = parseOptions(config[nic.key] ?? 'virtio')
+    wanted[nic.key] = printOptions({ ...current, bridge: nic.bridge, tag: nic.vlan })
+  }
+
   return Object.fromEntries(
     Object.entries(wanted).filter(([key, value]) => normalize(config[key]) !== normalize(value)),
   )

@@ -74,23 +74,26 @@ export default defineWorker({
     const isThere = () => isStorageThere(proxmox, payload)
     const wasThere = await isThere()
     if (!wasThere) await step('look', () => refuseMissing(proxmox, payload))
-    const who = String(params.username ?? params['fs-name'] ?? 'admin')
+
+    const user = String(params.username ?? params['fs-name'] ?? 'admin')
     const secretValue =
       purpose === undefined || wasThere
         ? undefined
-        : await secret('secret', { purpose: `storage-${purpose}`, label: say(purpose, { who, id }) })
+        : await secret('secret', { purpose: `storage-${purpose}`, label: say(purpose, { who: user, id }) })
+
     await change('add', {
       call: 'POST /storage',
       id,
       isDone: isThere,
       send: async () => {
-        if (lun) await refuseChanged(proxmox, { id, lun, vg: String(params.vgname), node })
-        const all = { storage: id, type: payload.type, ...params, ...secretParams(payload, who, secretValue) }
-        await proxmox.createStorage(all, { prefer: node }).catch(async (error) => {
+        if (lun) await refuseChangedLun(proxmox, { id, lun, vg: String(params.vgname), node })
+        const request = { storage: id, type: payload.type, ...params, ...secretParams(payload, user, secretValue) }
+        await proxmox.createStorage(request, { prefer: node }).catch(async (error) => {
           throw (await findMissingShare(proxmox, payload)) ?? error
         })
       },
     })
+
     return step('reach', async () => {
       const { summary, fields, warnings } = await checkEveryNode(id, { proxmox, words, until })
       return { values: { id, nodes: summary }, fields, warnings }
@@ -102,28 +105,37 @@ export default defineWorker({
   },
 })
 
+interface PlannedVolumeGroup {
+  id: string
+  lun: { volid: string; size?: number | undefined; holds: string }
+  vg: string
+  node: string
+}
+
 /** Refuses a LUN that has changed since the job was planned, or that was not visible then and may contain data. */
-async function refuseChanged(
-  proxmox: ProxmoxWriterPort,
-  o: { id: string; lun: { volid: string; size?: number | undefined; holds: string }; vg: string; node: string },
-): Promise<void> {
-  const { id, lun, vg, node } = o
-  const { holds, size } = await lookAtLun(proxmox, { base: lun.volid, vg, node })
-  const about = { base: lun.volid, size: formatSize(size) }
-  if (lun.size === undefined) {
-    if (holds === 'ours' || lun.holds === 'unproved') return
-    throw new Refused('lun-not-proved', { ...about, line: `storage add ${id} type:lvm vg:${vg} base:${lun.volid}` })
+async function refuseChangedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node }: PlannedVolumeGroup): Promise<void> {
+  const current = await lookAtLun(proxmox, { base: lun.volid, vg, node })
+  const values = { base: lun.volid, size: formatSize(current.size) }
+
+  const wasVisible = lun.size !== undefined
+  if (wasVisible) {
+    if (current.holds !== lun.holds || current.size !== lun.size) throw new Refused('lun-changed', values)
+    return
   }
-  if (holds !== lun.holds || size !== lun.size) throw new Refused('lun-changed', about)
+
+  const wipesWithoutConsent = current.holds === 'unproved' && lun.holds !== 'unproved'
+  if (wipesWithoutConsent) {
+    throw new Refused('lun-not-proved', { ...values, line: `storage add ${id} type:lvm vg:${vg} base:${lun.volid}` })
+  }
 }
 
 /** For RBD Proxmox expects a keyring file, for CephFS only the key. */
 function secretParams(
   { secret, type }: { secret?: 'password' | 'keyring' | undefined; type: string },
-  who: string,
+  user: string,
   secretValue: Secret | undefined,
 ): Record<string, string> {
   if (secret === undefined || secretValue === undefined) return {}
-  if (secret === 'keyring' && type === 'rbd') return { keyring: `[client.${who}]\n\tkey = ${secretValue.reveal()}\n` }
+  if (secret === 'keyring' && type === 'rbd') return { keyring: `[client.${user}]\n\tkey = ${secretValue.reveal()}\n` }
   return { [secret]: secretValue.reveal() }
 }
