@@ -109,27 +109,32 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
     const resources = await readResources(proxmox, signal)
+
     // `task list pve2` means the node.
     const nodeAsGuest = resources.nodes.find(({ name }) => name.toLowerCase() === args.guest?.toLowerCase())
     const nodeName = args.node ?? nodeAsGuest?.name
     const nodes = nodeName === undefined ? resources.nodes : [findNode(resources.nodes, nodeName, cluster)]
+
     const filter: TaskFilter = { limit: args.limit }
     if (args.guest !== undefined && !nodeAsGuest) filter.vmid = findTaskVmid(resources, args.guest, cluster)
     if (args.type !== undefined) filter.typefilter = args.type.toLowerCase()
     // Proxmox's filter for errors would also let running tasks through.
     if (args.failed) filter.source = 'archive'
     if (args.running) filter.source = 'active'
+
     const { tasks, unreadNodes } = await readTasks(proxmox, nodes, { ...filter, errors: args.failed })
     const listed = tasks.slice(0, args.limit)
-    const countOf = (tone: Tone): number => listed.filter((task) => taskTone(task) === tone).length
+
+    const countTasks = (tone: Tone): number => listed.filter((task) => taskTone(task) === tone).length
     const counts = [
-      ['failedCount', countOf('bad')],
-      ['warningCount', countOf('warning')],
-      ['runningCount', countOf('busy')],
+      ['failedCount', countTasks('bad')],
+      ['warningCount', countTasks('warning')],
+      ['runningCount', countTasks('busy')],
       ['unreadCount', unreadNodes.length],
     ] as const
     const verdicts = counts.filter(([, count]) => count > 0).map(([key, count]) => say(key, { count }))
     if (verdicts.length === 0 && listed.length > 0) verdicts.push(say('noneFailed'))
+
     const heading = say('title', { cluster, count: listed.length })
     const title = verdicts.length === 0 ? heading : `${heading}: ${verdicts.join(', ')}`
 

@@ -112,10 +112,12 @@ export default defineCommand({
     const { guest } = source
     // Proxmox copies neither a container nor the state of a TPM while the guest runs.
     if (guest.kind === 'lxc' || source.config.tpmstate0 !== undefined) refuseRunning(source)
+
     const closed = await readClosedNodes(context, source.nodes)
     const node = args.node ?? (await chooseDefaultNode(context, source, closed))
     const { order, plan, shellLine } = await planClone(context, source, { ...args, node }, closed)
     if (source.state.status === 'running') plan.warnings.push(say('live', { name: guest.name }))
+
     const values = {
       what: say(guest.kind === 'qemu' ? 'vm' : 'container'),
       source: guest.name,
@@ -147,12 +149,9 @@ async function chooseDefaultNode(
 ): Promise<string> {
   const { node, cpus, maxMemory } = source.guest
   if (!closed.has(node)) return node
-  const possible = { ...source, nodes: nodesForClone(source, args.storage) }
-  const chosen = await chooseNode(
-    proxmox,
-    possible,
-    { cores: cpus, memoryBytes: maxMemory },
-    { given: undefined, cluster, closed },
-  )
+
+  const resources = { ...source, nodes: nodesForClone(source, args.storage) }
+  const required = { cores: cpus, memoryBytes: maxMemory }
+  const chosen = await chooseNode(proxmox, resources, required, { given: undefined, cluster, closed })
   return chosen.node.name
 }

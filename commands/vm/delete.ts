@@ -98,25 +98,28 @@ export default defineCommand({
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, state, config, tool, called } = facts
     const { name, vmid, node, kind } = guest
+
     if (state.haManaged) throw new Refused('under-ha', { name, vmid, state: guest.haState ?? state.status })
     if (state.status !== 'stopped') throw new Refused('is-running', { name, called })
     const { isProtected, disks, unusedDisks, hostPaths } = parseConfig(config)
     if (isProtected) throw new Refused('is-protected', { name, vmid, tool })
     refuseLocked(facts)
-    const unread = guest.template ? await refuseWithClones(services.volumes(cluster), facts, signal) : []
+    const unread = guest.template ? await refuseIfLinkedClones(services.volumes(cluster), facts, signal) : []
+
     const volumes = [...disks, ...unusedDisks]
     const ownerships = await requestEach(volumes, (volume) => readOwnership(context, guest, volume))
-    const volumesThatAre = (ownership: (typeof ownerships)[number]): Drive[] =>
+    const selectVolumes = (ownership: (typeof ownerships)[number]): Drive[] =>
       volumes.filter((_, i) => ownerships[i] === ownership)
+
     return run(guestDelete.job({ vmid, kind, name, digest: config.digest }), {
       title: say('title', { guest: guestTitle(guest) }),
       running: say('running', { guest: guestTitle(guest) }),
       node,
       shows: [
         { name: labels.node, value: node },
-        { name: say('disks'), value: listDrives(volumesThatAre('own')) || say('noDisks') },
-        ...optionalField(say('ownerUnknown'), listDrives(volumesThatAre('unknown'))),
-        ...optionalField(say('kept'), listDrives([...volumesThatAre('foreign'), ...hostPaths])),
+        { name: say('disks'), value: listDrives(selectVolumes('own')) || say('noDisks') },
+        ...optionalField(say('ownerUnknown'), listDrives(selectVolumes('unknown'))),
+        ...optionalField(say('kept'), listDrives([...selectVolumes('foreign'), ...hostPaths])),
       ],
       warnings: [say('forGood'), say('settings'), ...unread.map((storage) => say('clonesUnknown', { storage }))],
       explain: {
@@ -134,7 +137,7 @@ const listDrives = (drives: readonly Drive[]): string => drives.map(describeDriv
  * Refuses if the name of a volume says that it is based on a disk of this template. Clones on thin LVM have no such names,
  * and need none: they keep their data without the template. Returns the storages that cannot be read.
  */
-async function refuseWithClones(
+async function refuseIfLinkedClones(
   proxmox: Pick<Proxmox, 'storageContents'>,
   { guest, config }: GuestFacts,
   signal: AbortSignal,
@@ -142,14 +145,15 @@ async function refuseWithClones(
   const storages = [...new Set(parseConfig(config).disks.map(({ storage }) => storage))]
   const content = guest.kind === 'qemu' ? 'images' : 'rootdir'
   // `local:100/base-100-disk-0.qcow2/120/vm-120-disk-0.qcow2`, or `zfs:base-100-disk-0/vm-120-disk-0`.
-  const linked = new RegExp(`base(?:vol)?-${guest.vmid}-[^/]{1,99}/(?:\\d+/)?(?:vm|subvol)-(\\d+)-`)
+  const linkedClonePattern = new RegExp(`base(?:vol)?-${guest.vmid}-[^/]{1,99}/(?:\\d+/)?(?:vm|subvol)-(\\d+)-`)
+
   const unread: string[] = []
   const clones = new Set<number>()
   await Promise.all(
     storages.map(async (storage) => {
       try {
         for (const { volid } of await proxmox.storageContents(guest.node, storage, content, { signal })) {
-          const clone = linked.exec(volid)?.[1]
+          const clone = linkedClonePattern.exec(volid)?.[1]
           if (clone !== undefined) clones.add(Number(clone))
         }
       } catch {
@@ -158,6 +162,7 @@ async function refuseWithClones(
     }),
   )
   if (clones.size === 0) return unread
-  const found = [...clones].sort((a, b) => a - b)
-  throw new Refused('has-clones', { clones: found.join(', '), first: found[0] })
+
+  const vmids = [...clones].sort((a, b) => a - b)
+  throw new Refused('has-clones', { clones: vmids.join(', '), first: vmids[0] })
 }

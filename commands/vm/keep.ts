@@ -66,33 +66,44 @@ export default defineCommand({
     const words = services.words[asker.language]
     const { snapshot, for: lifetime } = args
     const options = { snapshot, lifetime }
-    const plan = {
-      values: { what: snapshot === undefined ? '' : say('snapshotOf', { snapshot }) },
-      shows:
-        lifetime === undefined ? [{ name: words.guests.expires, value: say('never') }] : lifetimeField(lifetime, words),
-    }
-    const shutdown = snapshot === undefined &&
-      lifetime !== undefined && { risk: 'endangers' as const, warnings: [say('shutsDown')] }
+
+    const values = { what: snapshot === undefined ? '' : say('snapshotOf', { snapshot }) }
+    const shows =
+      lifetime === undefined ? [{ name: words.guests.expires, value: say('never') }] : lifetimeField(lifetime, words)
+
+    const snapshotPath = snapshot ? `/snapshot/${snapshot}` : ''
     const shell = ({ node, kind, vmid }: Guest) =>
-      `pvesh set /nodes/${node}/${kind}/${vmid}${snapshot ? `/snapshot/${snapshot}` : ''}/config --description TEXT`
-    const given = singleGuest(args)
-    if (given === undefined) {
+      `pvesh set /nodes/${node}/${kind}/${vmid}${snapshotPath}/config --description TEXT`
+
+    // A guest is shut down when it expires.
+    const setsGuestExpiry = snapshot === undefined && lifetime !== undefined
+
+    const typedGuest = singleGuest(args)
+    if (typedGuest === undefined) {
       return runOnSelection(context, await selectGuests(context), guestBulk, {
-        ...plan,
-        ...shutdown,
         worker: 'guest-keep',
         options,
+        values,
+        shows,
+        warnings: setsGuestExpiry ? [say('shutsDown')] : [],
+        risk: setsGuestExpiry ? 'endangers' : undefined,
         shell,
       })
     }
-    const facts = await readUnlockedGuest(context, given)
+
+    const facts = await readUnlockedGuest(context, typedGuest)
     const { guest, config } = facts
     if (snapshot !== undefined) findSnapshot(await proxmox.snapshots(guest, { signal }), snapshot, guest.vmid)
-    const now = await proxmox.nodeTime(guest.node, { signal })
-    const isEarlier = now + (lifetime ?? Infinity) < (expiryIn(config.description) ?? Infinity)
+
+    const nowSeconds = await proxmox.nodeTime(guest.node, { signal })
+    const currentExpiry = expiryIn(config.description) ?? Infinity
+    const expiresEarlier = setsGuestExpiry && nowSeconds + lifetime < currentExpiry
+
     return runOnGuest(context, facts, guestKeep.job({ ...idOf(guest), ...options }), {
-      ...plan,
-      ...(isEarlier && shutdown),
+      values,
+      shows,
+      warnings: expiresEarlier ? [say('shutsDown')] : [],
+      risk: expiresEarlier ? 'endangers' : undefined,
       shell: shell(guest),
     })
   },

@@ -3,7 +3,7 @@ import { guestMemoryCell, guestStateCell, haTone } from '../../src/cluster/guest
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { filterText, matchesFilters } from '../../src/cluster/guests/selection.ts'
 import { arg } from '../../src/core/args.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
@@ -11,7 +11,7 @@ import { type Cell, tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 
-const mostRows = 500
+const maxRows = 500
 const groupsInTitle = [
   'running',
   'stoppedVms',
@@ -109,6 +109,7 @@ export default defineCommand({
     const { labels } = words
     const { guests, nodes } = await readResources(proxmox, signal)
     const node = args.node === undefined ? undefined : findAnyNode(nodes, args.node, cluster).name
+
     // Proxmox keeps the last known state of the guests of an offline node.
     const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
     const kind = path.startsWith('ct') ? 'lxc' : 'qemu'
@@ -118,39 +119,42 @@ export default defineCommand({
       .filter((guest) => matchesFilters(guest, { ...args, node }))
       .filter(({ status }) => args.running !== true || !['stopped', 'unknown'].includes(status))
       .filter(({ status }) => args.running !== false || status === 'stopped')
+
     const title = say(kind === 'qemu' ? 'vms' : 'containers', { cluster, count: listed.length })
-    const filtered = filterText(args) !== '' || args.running !== undefined
+    const isFiltered = filterText(args) !== '' || args.running !== undefined
     if (listed.length === 0) {
-      const text = filtered ? say('noMatch', { path }) : say(kind === 'qemu' ? 'noVms' : 'noContainers')
+      const text = isFiltered ? say('noMatch', { path }) : say(kind === 'qemu' ? 'noVms' : 'noContainers')
       return answer({ title, text })
     }
 
-    const groups = listed.map(groupOf)
+    const groups = listed.map(findGroup)
     const counts = groupsInTitle
-      .map((group) => ({ group, count: groups.filter((one) => one === group).length }))
+      .map((group) => ({ group, count: groups.filter((other) => other === group).length }))
       .filter(({ count }) => count > 0)
       .map(({ group, count }) => say(group, { count }))
-    return answer({
+
+    const card: Answer = {
       title: `${title}: ${counts.join(', ')}`,
       state: groups.includes('unknown') ? 'warning' : 'info',
-      ...(listed.length > mostRows && { text: say('more', { count: mostRows }) }),
-      table: tableOf(
-        ['VMID', labels.name, labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, 'HA'],
-        listed.slice(0, mostRows).map((guest) => rowOf(guest, words)),
-        [labels.name, labels.status, labels.node],
-      ),
-    })
+    }
+    if (listed.length > maxRows) card.text = say('more', { count: maxRows })
+    card.table = tableOf(
+      ['VMID', labels.name, labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, 'HA'],
+      listed.slice(0, maxRows).map((guest) => buildRow(guest, words)),
+      [labels.name, labels.status, labels.node],
+    )
+    return answer(card)
   },
 })
 
-function groupOf({ kind, status, template }: Guest): (typeof groupsInTitle)[number] {
+function findGroup({ kind, status, template }: Guest): (typeof groupsInTitle)[number] {
   if (template) return 'templates'
   if (status === 'stopped') return kind === 'qemu' ? 'stoppedVms' : 'stoppedContainers'
   if (status === 'prelaunch') return 'starting'
   return status === 'suspended' ? 'paused' : status
 }
 
-function rowOf(guest: Guest, words: Words): (string | Cell)[] {
+function buildRow(guest: Guest, words: Words): (string | Cell)[] {
   return [
     String(guest.vmid),
     guest.name,

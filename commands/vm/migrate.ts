@@ -221,8 +221,9 @@ export default defineCommand({
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, state, sid, nodes } = facts
     const { vmid, kind } = guest
-    const migrationFacts = await readMigrationFacts(proxmox, (one) => one.vmid === vmid, signal)
+    const migrationFacts = await readMigrationFacts(proxmox, (candidate) => candidate.vmid === vmid, signal)
     refuseWithoutQuorum(migrationFacts.site.ha, cluster)
+
     const drained = (await services.drains.list(cluster)).map((drain) => drain.node)
     const closed = findClosedNodes(migrationFacts.site.ha, drained)
     const target = findNode(nodes, args.node ?? chooseTarget(migrationFacts, facts, closed), cluster)
@@ -230,9 +231,10 @@ export default defineCommand({
     if (node === guest.node) return answer({ title: say('there', { guest: guestTitle(guest), node }), state: 'ok' })
 
     const running = state.status !== 'stopped'
-    const mode = !running ? 'offline' : kind === 'qemu' ? 'live' : 'restart'
+    const mode = chooseMode(facts)
     const storage =
       args.storage && chooseStorage(facts.storages, node, { kind, storage: args.storage, disk: { bytes: 0 } }).storage
+
     // Proxmox copies local disks without being asked, except in a live migration.
     const copy = { isAllowed: args.local || storage !== undefined || mode !== 'live', storage }
     const obstacles = findObstacles(migrationFacts, { ...modelGuest(guest, migrationFacts.site), running }, node, copy)
@@ -240,7 +242,10 @@ export default defineCommand({
     obstacles.sort((a, b) => Number(a.why === 'local-disk') - Number(b.why === 'local-disk'))
     refuseAll(obstacles.map(({ why, ...values }) => new Refused(`migrate-${why}`, { ...values, vmid, node })))
 
-    if (migrationFacts.model.managed.some((one) => one.sid === sid && one.wanted !== 'ignored')) {
+    const isMovedByHa = migrationFacts.model.managed.some(
+      (managed) => managed.sid === sid && managed.wanted !== 'ignored',
+    )
+    if (isMovedByHa) {
       if (storage !== undefined) throw new Refused('storage-under-ha', { vmid, storage })
       const { words } = haMigrate.text[asker.language]
       return haMigrate.plan({
@@ -249,13 +254,17 @@ export default defineCommand({
         say: (key, values) => fill(words?.[key] ?? '', values),
       })
     }
+
     const localDisks = localDisksOf(migrationFacts.site, vmid).map(({ key }) => key)
     const migration = { target: node, running, localDisks: args.local || localDisks.length > 0, storage }
-    const free = target.maxMemory - target.memory
-    const isTight = running && target.maxMemory > 0 && free < guest.maxMemory
+
+    const freeBytes = target.maxMemory - target.memory
+    const lacksMemory = running && target.maxMemory > 0 && freeBytes < guest.maxMemory
     const warnings: string[] = []
-    if (isTight) warnings.push(say('tight', { node, free: formatSize(free), memory: formatSize(guest.maxMemory) }))
+    if (lacksMemory)
+      warnings.push(say('tight', { node, free: formatSize(freeBytes), memory: formatSize(guest.maxMemory) }))
     warnings.push(...warnOfClosedNode(node, closed, services.words[asker.language]))
+
     return runOnGuest(context, facts, guestMigrate.job({ ...idOf(guest), ...migration }), {
       values: { node },
       shows: [
@@ -270,11 +279,18 @@ export default defineCommand({
   },
 })
 
+/** Proxmox cannot migrate a container live: it stops it and starts it on the target. */
+function chooseMode({ guest, state }: GuestFacts): 'offline' | 'live' | 'restart' {
+  if (state.status === 'stopped') return 'offline'
+  return guest.kind === 'qemu' ? 'live' : 'restart'
+}
+
 /** The node that `node drain` would choose. If none can take the guest, any other one, so that the plan can say why. */
 function chooseTarget(migrationFacts: MigrationFacts, { guest, sid, nodes }: GuestFacts, closed: ClosedNodes): string {
   const [move] = planDrain(migrationFacts, guest.node, { copies: true, only: sid, avoid: [...closed.keys()] }).moves
   const others = nodes.filter(({ name, status }) => name !== guest.node && status === 'online')
   const target = move?.target ?? openFirst(others, closed)[0]?.name
+
   if (target === undefined) throw new Refused('no-other-node')
   if (closed.get(target) === 'maintenance') throw new Refused('ha-in-maintenance', { node: target })
   if (closed.get(target) === 'not-ready') throw new Refused('ha-node-not-ready', { node: target })

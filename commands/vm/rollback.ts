@@ -9,7 +9,7 @@ import { formatDuration, moment } from '../../src/core/time.ts'
 import snapshotRollback from '../../workers/guests/snapshot-rollback.ts'
 
 /** Keys that describe a snapshot, or that a rollback keeps or renews. */
-const notSettings = /^(?:digest|description|parent|snaptime|vmstate|vmgenid|running.*|unused\d+)$/
+const ignoredKeys = /^(?:digest|description|parent|snaptime|vmstate|vmgenid|running.*|unused\d+)$/
 
 /** Rolls a guest back to a snapshot. What it has written since is lost for good, so this needs an approval. */
 export default defineCommand({
@@ -75,31 +75,29 @@ export default defineCommand({
     const { args, proxmox, say, asker, signal } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, state, tool } = facts
-    const {
-      name: snapshot,
-      takenAt,
-      hasMemory,
-    } = findSnapshot(await proxmox.snapshots(guest, { signal }), args.name, guest.vmid)
-    const [saved, now, { version }] = await Promise.all([
+
+    const snapshots = await proxmox.snapshots(guest, { signal })
+    const { name: snapshot, takenAt, hasMemory } = findSnapshot(snapshots, args.name, guest.vmid)
+    const [snapshotConfig, nowSeconds, { version }] = await Promise.all([
       proxmox.snapshotConfig(guest, snapshot, { signal }),
       proxmox.nodeTime(guest.node, { signal }),
       proxmox.capabilities(),
     ])
-    const reverted = Object.keys({ ...config, ...saved }).filter(
-      (key) => !notSettings.test(key) && config[key] !== saved[key],
+
+    const revertedKeys = Object.keys({ ...config, ...snapshotConfig }).filter(
+      (key) => !ignoredKeys.test(key) && config[key] !== snapshotConfig[key],
     )
+
     // Proxmox VE 7.2 has no parameter `start`; the card offers a button then.
-    const start = !hasMemory && version.major >= 8 && (args.start ?? state.status !== 'stopped')
+    const canStart = !hasMemory && version.major >= 8
+    const start = canStart && (args.start ?? state.status !== 'stopped')
+    const stateAfterwards = start ? 'boots' : 'stays'
+
+    const lost = say('since', { time: moment(takenAt * 1000, asker), age: formatDuration(nowSeconds - takenAt) })
     return runOnGuest(context, facts, snapshotRollback.job({ ...idOf(guest), snapshot, start }), {
       values: { snapshot },
-      shows: [
-        {
-          name: say('lost'),
-          value: say('since', { time: moment(takenAt * 1000, asker), age: formatDuration(now - takenAt) }),
-        },
-        ...optionalField(say('settings'), reverted.sort().join(', ')),
-      ],
-      warnings: [say(hasMemory ? 'resumes' : start ? 'boots' : 'stays')],
+      shows: [{ name: say('lost'), value: lost }, ...optionalField(say('settings'), revertedKeys.sort().join(', '))],
+      warnings: [say(hasMemory ? 'resumes' : stateAfterwards)],
       shell: `${tool} rollback ${guest.vmid} ${snapshot}${start ? ' --start 1' : ''}`,
     })
   },

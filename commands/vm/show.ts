@@ -9,12 +9,13 @@ import { guestStateCell, haTone, loadOf } from '../../src/cluster/guests/describ
 import { describeDrive } from '../../src/cluster/guests/disks/disks.ts'
 import { expiryIn } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/cluster/guests/guest.ts'
+import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { arg, formatSize, MiB } from '../../src/core/args.ts'
 import { asDetail, fieldOf } from '../../src/core/cards/marks.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { fill, type Values } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { optionalField } from '../../src/core/message.ts'
@@ -26,8 +27,8 @@ import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 
 /** What takes longer is shown as unknown: Proxmox waits 3 s for a guest agent that does not run. */
-const detailsWithinMs = 1500
-const pictureWithinMs = 2500
+const detailsTimeoutMs = 1500
+const chartTimeoutMs = 2500
 
 /** One guest: its state, addresses, backups, configuration and load, with buttons for what it can do now. */
 export default defineCommand({
@@ -141,88 +142,58 @@ export default defineCommand({
     { say: 'vm show 9000', answers: true },
     { say: 'vm show wbe1', refuses: 'unknown-guest-near' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const all = services.words[asker.language]
-    const { labels, say: shared } = all
-    const facts = await readGuest(proxmox, args.guest, cluster, signal)
-    const { guest, state } = facts
-    const isRunning = state.status === 'running'
-    const [addresses, backups, snapshots, pending, picture] = await Promise.all([
-      isRunning && hasAgent(facts) ? within(detailsWithinMs, () => proxmox.guestAddresses(guest)) : undefined,
-      within(detailsWithinMs, (limit) =>
-        readGuestBackups({ proxmox, services, cluster, signal: limit }, facts, guest.vmid),
-      ),
-      within(detailsWithinMs, () => proxmox.snapshots(guest)),
-      within(detailsWithinMs, () => proxmox.pendingChanges(guest)),
-      within(pictureWithinMs, async (limit) => {
-        const samples = await proxmox.guestUsage(guest)
-        const hasRun = isRunning || samples.some(({ cpu }) => cpu !== undefined)
-        return hasRun ? draw({ kind: 'usage', samples, labels: all.guests.chart }, limit) : undefined
-      }),
-    ])
-    const config = withoutPending(facts.config, pending)
-    const backup = backups?.backups.find(({ isDamaged }) => !isDamaged)
-    const parsed = parseConfig(config)
-    const expiresAt = expiryIn(config.description)
-    const words = { say: say as Say, labels }
-    const stateCell = guestStateCell({ status: state.status, template: guest.template }, all)
-    const isStopped = state.status === 'stopped' && !guest.template
-    const stoppedText = say(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
-    const named = { guest: guestTitle(guest), node: guest.node, state: isStopped ? stoppedText : stateCell.text }
-    const up = isRunning ? `, ${formatDuration(state.uptime)}` : ''
-    const details: Field[] = [
-      ...hardware({ ...facts, config }, words),
-      ...parsed.nics.map((nic) => nicField(nic, words.say)),
-      ...parsed.drives.map((drive) => driveField(drive, guest.vmid, words.say)),
-      ...parsed.devices.map(({ key }) => ({ name: key, value: config[key]! })),
-      ...optionalField(
-        say('agent'),
-        guest.kind === 'qemu' && say(hasAgent({ guest, config }) ? 'agentOn' : 'agentOff'),
-      ),
-      { name: say('start'), value: parsed.startsOnBoot ? shared.yes : shared.no },
-      ...optionalField(say('protection'), parsed.isProtected && shared.yes),
-      ...optionalField(say('tags'), parsed.tags.join(', ')),
-      ...optionalField(say('pool'), guest.pool),
-    ]
+  async plan(typedContext) {
+    // The helpers choose many words by the state of the guest, so they take any key.
+    const context = typedContext as typeof typedContext & Context
+    const { args, proxmox, cluster, say, services, asker, signal } = context
+    const words = services.words[asker.language]
+    const stored = await readGuest(proxmox, args.guest, cluster, signal)
+    const details = await readDetails(context, stored)
 
-    return answer({
-      title: say(state.status === 'unknown' ? 'titleUnknown' : 'title', named),
-      fields: [
-        fieldOf(labels.status, { ...stateCell, text: `${stateCell.text}${up}` }),
-        asDetail({ name: labels.node, value: guest.node }),
-        haField(facts, words.say),
-        ...optionalField(say('lock'), config.lock),
-        ...optionalField(
-          all.guests.address,
-          isRunning &&
-            (addresses?.slice(0, 6).join(', ') ||
-              (addresses || guest.kind === 'lxc' ? shared.unknown : say('needsAgent'))),
-        ),
-        {
-          name: say('lastBackup'),
-          value: backup ? describeBackup(backup, asker) : backups?.unread.length === 0 ? shared.none : shared.unknown,
-        },
-        asDetail({
-          name: 'Snapshots',
-          value: snapshots ? listNames(snapshots.toReversed(), all) || shared.none : shared.unknown,
-        }),
-        ...optionalField(all.guests.expires, expiresAt && moment(expiresAt * 1000, asker)),
-        ...optionalField(say('pending'), pending?.map(({ key, next }) => `${key}: ${next ?? shared.none}`).join('\n')),
-        ...(isRunning
-          ? [asDetail({ name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) })]
-          : []),
-        ...details.map(asDetail),
-        ...(isRunning ? loadFields(guest, words.say, all) : []),
-      ],
-      ...(picture && { image: { alt: say('picture', { guest: guestTitle(guest) }), url: dataUrlOf(picture) } }),
-      actions: actionsFor(facts).map((action) => guestButton(action, guest.vmid, all)),
-    })
+    const { guest, state } = stored
+    const current = { ...stored, config: withoutPending(stored.config, details.pending) }
+    const fields = [...describeState(context, current, details), ...describeConfig(context, current).map(asDetail)]
+    if (state.status === 'running') fields.push(...describeLoad(guest, say, words))
+
+    const card: Answer = { title: buildTitle(context, stored), fields }
+    if (details.chart) card.image = { alt: say('picture', { guest: guestTitle(guest) }), url: dataUrlOf(details.chart) }
+    card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, words))
+    return answer(card)
   },
 })
 
-/** Undefined if the request fails or takes longer. */
-function within<T>(ms: number, request: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
-  const signal = AbortSignal.timeout(ms)
+type Say = (key: string, values?: Values) => string
+type Context = WithWords<string>
+type Details = Awaited<ReturnType<typeof readDetails>>
+
+/** What the card can do without. Each part is undefined if it cannot be read in time. */
+async function readDetails({ proxmox, services, cluster, asker }: WithWords<never>, facts: GuestFacts) {
+  const { guest, state } = facts
+  const isRunning = state.status === 'running'
+  const reportsAddresses = isRunning && hasAgent(facts)
+
+  const drawChart = async (signal: AbortSignal) => {
+    const samples = await proxmox.guestUsage(guest)
+    const hasRun = isRunning || samples.some(({ cpu }) => cpu !== undefined)
+    const labels = services.words[asker.language].guests.chart
+    return hasRun ? draw({ kind: 'usage', samples, labels }, signal) : undefined
+  }
+
+  const [addresses, backups, snapshots, pending, chart] = await Promise.all([
+    reportsAddresses ? tryWithin(detailsTimeoutMs, () => proxmox.guestAddresses(guest)) : undefined,
+    tryWithin(detailsTimeoutMs, (signal) =>
+      readGuestBackups({ proxmox, services, cluster, signal }, facts, guest.vmid),
+    ),
+    tryWithin(detailsTimeoutMs, () => proxmox.snapshots(guest)),
+    tryWithin(detailsTimeoutMs, () => proxmox.pendingChanges(guest)),
+    tryWithin(chartTimeoutMs, drawChart),
+  ])
+  return { addresses, backups, snapshots, pending, chart }
+}
+
+/** Gives undefined if the request fails or takes longer. */
+function tryWithin<T>(timeoutMs: number, request: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
+  const signal = AbortSignal.timeout(timeoutMs)
   const timeout = new Promise<undefined>((resolve) => signal.addEventListener('abort', () => resolve(undefined)))
   return Promise.race([request(signal).catch(() => undefined), timeout])
 }
@@ -237,7 +208,7 @@ function withoutPending(config: GuestConfig, pending: readonly PendingChange[] =
   return current
 }
 
-function actionsFor({ guest, config, state }: GuestFacts): Parameters<typeof guestButton>[0][] {
+function listActions({ guest, config, state }: GuestFacts): Parameters<typeof guestButton>[0][] {
   if (config.lock !== undefined) return config.lock === 'suspended' ? ['vm start'] : []
   if (guest.template) return ['vm clone']
   if (state.status === 'stopped') return ['vm start', 'vm snapshot', 'backup run']
@@ -251,18 +222,91 @@ function actionsFor({ guest, config, state }: GuestFacts): Parameters<typeof gue
  */
 const consoleUrl = (webUrl: string, { kind, vmid }: GuestRef): string => `${webUrl}/#v1:0:=${kind}%2F${vmid}`
 
-type Say = (key: string, values?: Values) => string
+function buildTitle({ say, services, asker }: Context, { guest, state }: GuestFacts): string {
+  const isStopped = state.status === 'stopped' && !guest.template
+  const stoppedText = say(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
+  const stateText = isStopped
+    ? stoppedText
+    : guestStateCell({ status: state.status, template: guest.template }, services.words[asker.language]).text
 
-function haField({ guest, state }: GuestFacts, say: Say): Field {
+  const values = { guest: guestTitle(guest), node: guest.node, state: stateText }
+  return say(state.status === 'unknown' ? 'titleUnknown' : 'title', values)
+}
+
+function describeState(context: Context, facts: GuestFacts, details: Details): Field[] {
+  const { proxmox, say, services, asker } = context
+  const words = services.words[asker.language]
+  const { none, unknown } = words.say
+  const { guest, state, config } = facts
+  const { snapshots, pending } = details
+  const isRunning = state.status === 'running'
+
+  const status = guestStateCell({ status: state.status, template: guest.template }, words)
+  const statusText = isRunning ? `${status.text}, ${formatDuration(state.uptime)}` : status.text
+  const snapshotNames = snapshots ? listNames(snapshots.toReversed(), words) || none : unknown
+  const pendingLines = pending?.map(({ key, next }) => `${key}: ${next ?? none}`)
+  const expiresAt = expiryIn(config.description)
+
+  const fields = [
+    fieldOf(words.labels.status, { ...status, text: statusText }),
+    asDetail({ name: words.labels.node, value: guest.node }),
+    describeHa(facts, say),
+    ...optionalField(say('lock'), config.lock),
+    ...optionalField(words.guests.address, isRunning && describeAddresses(context, guest, details)),
+    { name: say('lastBackup'), value: describeLastBackup(context, details) },
+    asDetail({ name: 'Snapshots', value: snapshotNames }),
+    ...optionalField(words.guests.expires, expiresAt && moment(expiresAt * 1000, asker)),
+    ...optionalField(say('pending'), pendingLines?.join('\n')),
+  ]
+  if (isRunning)
+    fields.push(asDetail({ name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) }))
+  return fields
+}
+
+function describeAddresses({ say, services, asker }: Context, guest: Guest, { addresses }: Details): string {
+  if (addresses === undefined && guest.kind === 'qemu') return say('needsAgent')
+  return addresses?.slice(0, 6).join(', ') || services.words[asker.language].say.unknown
+}
+
+function describeLastBackup({ services, asker }: Context, { backups: list }: Details): string {
+  const newest = list?.backups.find(({ isDamaged }) => !isDamaged)
+  if (newest) return describeBackup(newest, asker)
+
+  const { none, unknown } = services.words[asker.language].say
+  const isListComplete = list?.unread.length === 0
+  return isListComplete ? none : unknown
+}
+
+function describeConfig({ say, services, asker }: Context, facts: GuestFacts): Field[] {
+  const words = services.words[asker.language]
+  const { yes, no } = words.say
+  const { guest, config } = facts
+  const { nics, drives, devices, startsOnBoot, isProtected, tags } = parseConfig(config)
+
+  return [
+    ...describeHardware(facts, say, words),
+    ...nics.map((nic) => nicField(nic, say)),
+    ...drives.map((drive) => driveField(drive, guest.vmid, say)),
+    ...devices.map(({ key }) => ({ name: key, value: config[key]! })),
+    ...optionalField(say('agent'), guest.kind === 'qemu' && say(hasAgent(facts) ? 'agentOn' : 'agentOff')),
+    { name: say('start'), value: startsOnBoot ? yes : no },
+    ...optionalField(say('protection'), isProtected && yes),
+    ...optionalField(say('tags'), tags.join(', ')),
+    ...optionalField(say('pool'), guest.pool),
+  ]
+}
+
+function describeHa({ guest, state }: GuestFacts, say: Say): Field {
   if (!state.haManaged) return asDetail({ name: 'HA', value: say('noHa') })
   return { name: 'HA', value: guest.haState ?? '…', tone: haTone(guest.haState ?? 'queued') }
 }
 
 /** From the cluster's list. The guest's own status call measures CPU since the previous call, and first answers 0. */
-function loadFields(guest: Guest, say: Say, words: Words): Field[] {
+function describeLoad(guest: Guest, say: Say, words: Words): Field[] {
   const load = loadOf(guest)
-  if (load === 'unknown')
+  if (load === 'unknown') {
     return ['cpuUsage', 'memoryUsage'].map((key) => ({ name: say(key), value: words.say.unknown }))
+  }
 
   const percent = load.cpuPercent
   return [
@@ -271,7 +315,7 @@ function loadFields(guest: Guest, say: Say, words: Words): Field[] {
   ]
 }
 
-function hardware(facts: GuestFacts, { say, labels }: { say: Say; labels: Record<'cpu' | 'memory', string> }): Field[] {
+function describeHardware(facts: GuestFacts, say: Say, { labels }: Words): Field[] {
   const { config, guest } = facts
   const { memoryMiB, minMemoryMiB } = parseConfig(config)
   const memory = formatSize(memoryMiB * MiB)

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
-import { toolOf } from '../../src/cluster/guests/guest.ts'
-import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { type GuestFacts, toolOf } from '../../src/cluster/guests/guest.ts'
+import { readUnlockedGuest, runOnGuest, type WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { idOf } from '../../src/cluster/guests/guest-job.ts'
 import {
   changesOneOrMany,
@@ -88,42 +88,61 @@ export default defineCommand({
     { say: 'vm snapshot app1 clean', refuses: 'snapshot-exists' },
   ],
   async plan(context) {
-    const { args, proxmox, say, services, asker, signal } = context
+    const { args, say, services, asker } = context
     const words = services.words[asker.language]
     const { name: snapshot, keep: lifetime, description } = args
     const options = { snapshot, lifetime, description, withMemory: args.memory }
-    const fields = (withMemory: boolean) => [
+    const values = { snapshot }
+
+    const describeOptions = ({ withMemory }: { withMemory: boolean }) => [
       { name: say('withMemory'), value: withMemory ? words.say.yes : words.say.no },
       ...lifetimeField(lifetime, words),
     ]
-    const shell = (guest: Guest) =>
-      `${toolOf(guest)} snapshot ${guest.vmid} ${snapshot}${args.memory && guest.kind === 'qemu' ? ' --vmstate 1' : ''}`
-    const values = { snapshot }
-    const given = singleGuest(args)
-    if (given === undefined) {
+    const shell = (guest: Guest) => {
+      const memoryOption = args.memory && guest.kind === 'qemu' ? ' --vmstate 1' : ''
+      return `${toolOf(guest)} snapshot ${guest.vmid} ${snapshot}${memoryOption}`
+    }
+
+    const typedGuest = singleGuest(args)
+    if (typedGuest === undefined) {
       return runOnSelection(context, await selectGuests(context), guestBulk, {
         worker: 'snapshot-create',
         options,
         values,
-        shows: fields(args.memory),
+        shows: describeOptions(options),
         shell,
       })
     }
-    const facts = await readUnlockedGuest(context, given)
+
+    const facts = await readUnlockedGuest(context, typedGuest)
+    await refuseImpossibleSnapshot(context, facts, snapshot)
+
     const { guest, config, state } = facts
-    if (guest.template) throw new Refused('template-snapshot', { vmid: guest.vmid })
-    const [isPossible, existing] = await Promise.all([
-      proxmox.canSnapshot(guest, { signal }),
-      readGuestSnapshot(proxmox, guest, snapshot),
-    ])
-    if (existing) throw new Refused('snapshot-exists', { snapshot, vmid: guest.vmid })
-    if (!isPossible) throw whyNoSnapshots(facts, (await proxmox.capabilities()).version)
     const withMemory = args.memory && guest.kind === 'qemu' && state.status !== 'stopped'
     const storages = [...new Set(parseConfig(config).disks.map(({ storage }) => storage))].join(', ')
     return runOnGuest(context, facts, snapshotCreate.job({ ...idOf(guest), ...options, withMemory }), {
       values,
-      shows: [...optionalField(words.labels.storage, storages && say('able', { storages })), ...fields(withMemory)],
+      shows: [
+        ...optionalField(words.labels.storage, storages && say('able', { storages })),
+        ...describeOptions({ withMemory }),
+      ],
       shell: shell(guest),
     })
   },
 })
+
+async function refuseImpossibleSnapshot(
+  { proxmox, signal }: WithWords<never>,
+  facts: GuestFacts,
+  snapshot: string,
+): Promise<void> {
+  const { guest } = facts
+  if (guest.template) throw new Refused('template-snapshot', { vmid: guest.vmid })
+
+  const [isSupported, existing] = await Promise.all([
+    proxmox.canSnapshot(guest, { signal }),
+    readGuestSnapshot(proxmox, guest, snapshot),
+  ])
+  if (existing) throw new Refused('snapshot-exists', { snapshot, vmid: guest.vmid })
+  if (!isSupported) throw whyNoSnapshots(facts, (await proxmox.capabilities()).version)
+}

@@ -61,9 +61,11 @@ export default defineCommand({
     const { guest, state, tool } = facts
     const { vmid } = guest
     if (guest.template) return answer({ title: say('already', { guest: guestTitle(guest) }), state: 'ok' })
+
     refuseRunning(facts)
     if (state.haManaged) throw new Refused('template-under-ha', { vmid })
     if ((await proxmox.snapshots(guest, { signal })).length > 0) throw new Refused('has-snapshots', { vmid })
+
     return runOnGuest(context, facts, guestTemplate.job(idOf(guest)), {
       warnings: [say('final')],
       shell: `${tool} template ${vmid}`,

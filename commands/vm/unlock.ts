@@ -74,15 +74,18 @@ export default defineCommand({
     const { guest, config } = facts
     const { vmid, node } = guest
     const { lock, digest } = config
+
     if (lock === undefined) return answer({ title: say('notLocked', { guest: guestTitle(guest) }), state: 'ok' })
     if (lock === 'suspended') throw new Refused('is-hibernated', { vmid })
-    const lists = await Promise.all([
+
+    const taskLists = await Promise.all([
       proxmox.tasks(node, { source: 'active' }, { signal }),
       proxmox.clusterTasks({ signal }),
     ])
-    const task = findLockTask(guest, lock, lists.flat())
+    const task = findLockTask(guest, lock, taskLists.flat())
     if (task) throw new Refused('lock-in-use', { type: task.type, node: task.node, vmid })
     if (guest.kind === 'lxc') throw new Refused('container-lock', { vmid, node })
+
     return runOnGuest(context, facts, guestUnset.job({ ...idOf(guest), key: 'lock', digest }), {
       warnings: [say('unfinished', { lock })],
       shell: `qm unlock ${vmid}`,

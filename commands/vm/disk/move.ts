@@ -1,10 +1,11 @@
 import { z } from 'zod'
+import type { VolumeDrive } from '../../../src/cluster/guests/config/drives.ts'
 import { formatOf } from '../../../src/cluster/guests/config/drives.ts'
 import { isOn, printOptions } from '../../../src/cluster/guests/config/grammar.ts'
 import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { ownerInName, readDiskBytes, refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findVolumeDrive, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
-import { refuseRunning } from '../../../src/cluster/guests/guest.ts'
+import { type GuestFacts, refuseRunning } from '../../../src/cluster/guests/guest.ts'
 import {
   changesGuest,
   readUnlockedGuest,
@@ -102,46 +103,58 @@ export default defineCommand({
     { say: 'vm disk move app1 storage:Storage', refuses: 'has-snapshots' },
   ],
   async plan(context) {
-    const { args, services, asker } = context
-    const words = services.words[asker.language]
+    const { args, say, services, asker } = context
+    const { labels } = services.words[asker.language]
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, storages } = facts
     const { vmid, kind, node } = guest
+
     const drive = findVolumeDrive(facts, args.disk)
-    const { key: disk, storage: from, volid } = drive
+    const { key: disk, storage: oldStorage, volid } = drive
     if (kind === 'lxc' && args.format !== undefined) throw new Refused('not-for-containers', { arg: 'format' })
     if (kind === 'lxc' && drive.kind === 'unused') throw new Refused('disk-unused', { vmid, disk })
+
     const bytes = await readDiskBytes(context, guest, drive)
     const target = chooseStorage(storages, node, { kind, storage: args.storage, disk: { bytes } })
     const { storage } = target
-    const formatBefore = formatOf(drive)
-    if (storage === from && (drive.kind === 'cloud-init' || (args.format ?? formatBefore) === formatBefore))
-      throw new Refused('same-storage', { disk, storage })
-    const format =
-      kind === 'qemu' && drive.kind !== 'cloud-init'
-        ? await chooseFormat(context, disk, target, args.format)
-        : undefined
+
+    const isCloudInit = drive.kind === 'cloud-init'
+    const oldFormat = formatOf(drive)
+    const keepsFormat = isCloudInit || (args.format ?? oldFormat) === oldFormat
+    if (storage === oldStorage && keepsFormat) throw new Refused('same-storage', { disk, storage })
+    const hasFormatChoice = kind === 'qemu' && !isCloudInit
+    const format = hasFormatChoice ? await chooseFormat(context, disk, target, args.format) : undefined
+
     await refuseDiskInSnapshot(context, guest, drive)
-    const owner = ownerInName(volid)
-    if (owner !== vmid && facts.guests.some((other) => other.vmid === owner))
-      throw new Refused('foreign-disk', { volid, storage: from })
-    if (kind === 'lxc' || drive.kind === 'tpm' || drive.kind === 'cloud-init') refuseRunning(facts)
-    const value = printOptions({ '': storage + volid.slice(from.length), ...drive.options })
+    refuseForeignDisk(facts, drive)
+    const mustBeStopped = kind === 'lxc' || drive.kind === 'tpm' || isCloudInit
+    if (mustBeStopped) refuseRunning(facts)
+
+    const movedValue = printOptions({ '': storage + volid.slice(oldStorage.length), ...drive.options })
+    const { warnings = [], risk } = await readFailoverRisk(context, facts, { key: disk, value: movedValue })
+
+    const changesFormat = format !== undefined && format !== oldFormat
+    const command = kind === 'qemu' ? 'qm disk move' : 'pct move-volume'
     return runOnGuest(context, facts, diskMove.job({ ...idOf(guest), disk, storage, format, digest: config.digest }), {
       values: { disk, storage },
       shows: [
-        { name: words.labels.storage, value: `${from} → ${storage}` },
-        { name: words.labels.size, value: formatSize(bytes) },
-        ...optionalField(
-          context.say('format'),
-          format !== undefined && format !== formatBefore && `${formatBefore} → ${format}`,
-        ),
+        { name: labels.storage, value: `${oldStorage} → ${storage}` },
+        { name: labels.size, value: formatSize(bytes) },
+        ...optionalField(say('format'), changesFormat && `${oldFormat} → ${format}`),
       ],
-      shell: `${kind === 'qemu' ? 'qm disk move' : 'pct move-volume'} ${vmid} ${disk} ${storage} ${shellOptions({ delete: true, format })}`,
-      ...(await readFailoverRisk(context, facts, { key: disk, value })),
+      shell: `${command} ${vmid} ${disk} ${storage} ${shellOptions({ delete: true, format })}`,
+      warnings,
+      risk,
     })
   },
 })
+
+/** A move deletes the old volume, so it must not be named after another guest that exists. */
+function refuseForeignDisk({ guest, guests }: GuestFacts, { volid, storage }: VolumeDrive): void {
+  const ownerVmid = ownerInName(volid)
+  const belongsToOtherGuest = ownerVmid !== guest.vmid && guests.some(({ vmid }) => vmid === ownerVmid)
+  if (belongsToOtherGuest) throw new Refused('foreign-disk', { volid, storage })
+}
 
 /**
  * The format to ask for, if any. By itself Proxmox keeps a disk raw on a file storage, where it then has no snapshots, and
@@ -157,7 +170,8 @@ async function chooseFormat(
   const { version } = await proxmox.capabilities({ signal })
   if (prefersQcow2(disk, type, version)) return typed ?? 'qcow2'
   if (typed !== 'qcow2') return typed
-  const section = (await proxmox.storageConfig({ signal })).find((one) => one.storage === storage)
+
+  const section = (await proxmox.storageConfig({ signal })).find((candidate) => candidate.storage === storage)
   if (type === 'lvm' && isOn(section?.options['snapshot-as-volume-chain'])) return typed
   throw new Refused('no-qcow2', { disk, storage })
 }

@@ -86,20 +86,25 @@ export default defineCommand({
     const { args } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, storages, tool } = facts
+
     const drive = findVolumeDrive(facts, args.disk)
     const { key: disk, storage } = drive
     if (drive.kind === 'unused') throw new Refused('disk-unused', { vmid: guest.vmid, disk })
     if (drive.kind !== 'disk') throw new Refused('fixed-size', { vmid: guest.vmid, disk })
-    const before = await readDiskBytes(context, guest, drive)
-    if (before === 0 && guest.kind === 'lxc') throw new Refused('no-size-limit', { disk, storage })
-    const bytes = Math.ceil((args.size.bytes + (args.size.isRelative ? before : 0)) / MiB) * MiB
-    if (bytes <= before) throw new Refused('not-larger', { vmid: guest.vmid, disk, size: formatSize(before) })
-    const holding = findStorage(storages, guest.node, storage)
-    if (holding) refuseUnfitStorage(holding, bytes - before, guest.kind)
+
+    const oldBytes = await readDiskBytes(context, guest, drive)
+    if (oldBytes === 0 && guest.kind === 'lxc') throw new Refused('no-size-limit', { disk, storage })
+    const typedBytes = args.size.isRelative ? oldBytes + args.size.bytes : args.size.bytes
+    const bytes = Math.ceil(typedBytes / MiB) * MiB
+    if (bytes <= oldBytes) throw new Refused('not-larger', { vmid: guest.vmid, disk, size: formatSize(oldBytes) })
+
+    const onNode = findStorage(storages, guest.node, storage)
+    if (onNode) refuseUnfitStorage(onNode, bytes - oldBytes, guest.kind)
+
     return runOnGuest(context, facts, diskResize.job({ ...idOf(guest), disk, bytes, digest: config.digest }), {
       values: { disk },
       isCumulative: args.size.isRelative,
-      shows: [{ name: disk, value: `${formatSize(before)} → ${formatSize(bytes)}` }],
+      shows: [{ name: disk, value: `${formatSize(oldBytes)} → ${formatSize(bytes)}` }],
       shell: `${tool} resize ${guest.vmid} ${disk} ${bytes / MiB}M`,
     })
   },

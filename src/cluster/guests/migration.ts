@@ -31,6 +31,7 @@ export async function readMigrationFacts(
   signal: AbortSignal,
 ): Promise<MigrationFacts> {
   const site = await readSite(proxmox, isWanted, signal)
+
   const cpuFlags = new Map<string, string[]>()
   if ([...site.configs.values()].some(hasHostCpu)) {
     const online = site.ha.nodes.filter(({ status }) => status === 'online')
@@ -38,11 +39,13 @@ export async function readMigrationFacts(
       cpuFlags.set(name, (await proxmox.hostStatus(name, { signal })).flags),
     )
   }
+
   const withSnapshots = new Set<number>()
   const withLocalDisks = site.ha.guests.filter(({ vmid }) => localDisksOf(site, vmid).length > 0)
   await requestEach(withLocalDisks, async (guest) => {
     if ((await proxmox.snapshots(guest, { signal })).length > 0) withSnapshots.add(guest.vmid)
   })
+
   return { site, model: modelCluster(site), cpuFlags, withSnapshots }
 }
 
@@ -84,18 +87,21 @@ export function findObstacles(
   const config = site.configs.get(vmid) ?? {}
   const { unusedDisks, cloudInit } = parseConfig(config)
   const isLive = guest.running && guest.sid.startsWith('vm:')
+
   const obstacles: Obstacle[] = []
-  for (const blocker of guest.startBlockers.filter((one) => findBlocker([one], target))) {
-    const why = whyNotMigrated(blocker)
+  for (const blocker of guest.startBlockers.filter((candidate) => findBlocker([candidate], target))) {
+    const why = findMigrationReason(blocker)
     if (why !== undefined) obstacles.push({ why, key: blocker.values.key, storage: blocker.values.storage })
   }
   for (const { key, storage } of unusedDisks) {
     if (isLocalStorage(storage, site) && !hasTargetStorage(storage)) obstacles.push({ why: 'storage', key, storage })
   }
   if (!isLive) return obstacles
+
   for (const key of guest.offlineOnlyDevices ?? []) {
-    if (!obstacles.some((one) => one.key === key)) obstacles.push({ why: 'mapped-live', key, storage: '' })
+    if (!obstacles.some((obstacle) => obstacle.key === key)) obstacles.push({ why: 'mapped-live', key, storage: '' })
   }
+
   const lacksFeatures = cpuFlags.get(guest.node)?.some((flag) => cpuFlags.get(target)?.includes(flag) === false)
   if (hasHostCpu(config) && lacksFeatures) obstacles.push({ why: 'cpu', key: 'cpu', storage: '' })
   return obstacles
@@ -105,12 +111,15 @@ export function findObstacles(
   }
 
   /** Unlike a recovery by HA, a migration can move a template and copy what is local. */
-  function whyNotMigrated({ code, values: { key, storage } }: StartBlocker): Obstacle['why'] | undefined {
+  function findMigrationReason({ code, values: { key, storage } }: StartBlocker): Obstacle['why'] | undefined {
     if (code === 'ha-template') return undefined
     if (code === 'ha-bridge' && !guest.running) return undefined
     if (key === cloudInit?.key && isLocalStorage(storage, site) && hasTargetStorage(storage)) return undefined
-    if (!localDisksOf(site, vmid).some((disk) => disk.key === key)) return reasons[code]
+
+    const isCopied = localDisksOf(site, vmid).some((disk) => disk.key === key)
+    if (!isCopied) return reasons[code]
     if (!hasTargetStorage(storage)) return 'storage'
+
     // Thin LVM cannot export snapshots. While the VM runs, they get to the target only by replication.
     const isThinLvm = findStorage(site.ha.storages, guest.node, storage)?.type === 'lvmthin'
     if (withSnapshots.has(vmid) && (isThinLvm || isLive)) return 'snapshots'

@@ -96,7 +96,7 @@ export async function checkNewGuest(
 interface NewGuestOrder {
   name: string
   node: string
-  /** Absent: the next free one. */
+  /** By default the guest gets the next free VMID. */
   vmid?: number | undefined
   lifetime?: number | undefined
 }

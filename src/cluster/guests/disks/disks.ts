@@ -69,15 +69,13 @@ export async function readFailoverRisk(
   { key, value }: { key: string; value: string },
 ): Promise<Pick<GuestPlan, 'warnings' | 'risk'>> {
   if (!state.haManaged) return {}
+
   const config = { [key]: value }
   const startFacts = await readStartFacts(proxmox, [config], signal)
-  const [blocker] = findStartBlockers(
-    guest,
-    config,
-    startFacts,
-    nodes.map(({ name }) => name),
-  )
+  const nodeNames = nodes.map(({ name }) => name)
+  const [blocker] = findStartBlockers(guest, config, startFacts, nodeNames)
   if (!blocker) return {}
+
   const { guests, errors } = services.words[asker.language]
   const text = blocker.code === 'ha-local-disk' ? guests.notShared : errors[blocker.code].says
   return { warnings: [fill(text, { ...blocker.values, name: guest.name })], risk: 'endangers' }

@@ -23,7 +23,7 @@ const words: Bilingual<typeof en> = {
 interface DiskSearch {
   vmid: number
   node: string
-  /** Absent: the disks may be on any storage of the node. */
+  /** Without a storage, the disks may be on any storage of the node. */
   storage?: string | undefined
   /** The configurations of the guest with this VMID and of its snapshots; empty if there is no such guest. */
   configs: readonly GuestConfig[]
@@ -35,10 +35,10 @@ interface DiskSearch {
  */
 export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, language: Language): Promise<string[]> {
   const { vmid, node, configs } = search
-  const storages = (await proxmox.resources()).storages.filter((one) => {
-    if (one.node !== node) return false
-    if (search.storage !== undefined) return one.storage === search.storage
-    return one.content.some(isDiskContent)
+  const storages = (await proxmox.resources()).storages.filter((entry) => {
+    if (entry.node !== node) return false
+    if (search.storage !== undefined) return entry.storage === search.storage
+    return entry.content.some(isDiskContent)
   })
   const { volumes, unread } = await readVolumes(proxmox, storages)
 
@@ -63,7 +63,7 @@ export async function describeLeftCopies({
 }: Pick<RunContext<{ vmid: number; storage?: string | undefined }, never>, 'payload' | 'proxmox' | 'job'>): Promise<
   string[]
 > {
-  const guest = (await proxmox.resources()).guests.find((one) => one.vmid === vmid)
+  const guest = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
   if (!guest) return []
 
   // A snapshot may keep a disk that the guest no longer has, and the state of its memory.

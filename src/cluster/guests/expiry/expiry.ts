@@ -8,7 +8,7 @@ import { type GuestId, idOf } from '../guest-job.ts'
 
 /** A temporary guest, or a snapshot that is kept for a limited time. See docs/develop/architecture.md, "Expiry dates". */
 export interface Expiry extends GuestId {
-  /** Absent: the guest itself expires. */
+  /** Without a snapshot, the guest itself expires. */
   snapshot?: string | undefined
   /** Seconds since the epoch. */
   at: number
