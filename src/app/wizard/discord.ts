@@ -1,3 +1,4 @@
+/** The step of `quorum setup` that connects Discord: the bot's token, its server, the people and the channel. */
 import { type Access, inviteLink, lookAtPermissions } from '../../chat/discord/permissions.ts'
 import { listServers, listTextChannels, postText, searchMembers } from '../../chat/discord/setup.ts'
 import { Secret } from '../../core/secret.ts'
@@ -20,12 +21,10 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
   dialog.success(say('discordConnected', { server: server.names[0] }))
 
   const people = await askForPeople('discord', context, async (nameOrId) => {
-    return findByNameOrId(
-      nameOrId,
-      await searchMembers(access, server.id, nameOrId).catch(refuseWith(say, 'memberUnread')),
-      say,
-    )
+    const members = await searchMembers(access, server.id, nameOrId).catch(refuseWith(say, 'memberUnread'))
+    return findByNameOrId(nameOrId, members, say)
   })
+
   const channelId = await dialog.ask(channelQuestion('discord', context), async (typed) => {
     const channels = await listTextChannels(access, server.id).catch(refuseWith(say, 'discordPostFailed'))
     const { id } = findByNameOrId(readNameOrId(typed), channels, say)
@@ -37,6 +36,7 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
   const saved = installation.config.chat.discord
   const servesEveryServer = saved?.token && saved.guilds.length === 0
   const guilds = servesEveryServer ? [] : [...new Set([...(saved?.guilds ?? []), server.id])]
+
   const secrets = [{ key: 'token', variable: 'DISCORD_TOKEN', value: access.token.reveal() }]
   return { platform: 'discord', settings: { guilds, apiUrl: access.apiUrl }, secrets, ...people, channelId }
 }
@@ -49,6 +49,7 @@ function askForToken({ flags, dialog, say, installation }: SetupContext): Promis
     dialog.info(say('discordCreate'))
     dialog.link('https://discord.com/developers/applications')
   }
+
   return dialog.askSecret(
     { message: say('discordToken'), flag: '--discord-token (DISCORD_TOKEN)', answer },
     async (pasted) => {
@@ -62,11 +63,13 @@ function askForToken({ flags, dialog, say, installation }: SetupContext): Promis
 async function askForServer(access: Access, { flags, dialog, say, installation }: SetupContext): Promise<Named> {
   dialog.info(say('discordInvite'))
   dialog.link(await inviteLink(access))
+
   let servers = await listServers(access)
   while (servers.length === 0) {
     await dialog.waitForPerson(say('discordInvited'), say('discordNoServer'))
     servers = await listServers(access)
   }
+
   const names = servers.map((server) => server.names[0])
   const suggestion = servers.length === 1 ? names[0] : installation.config.chat.discord?.guilds[0]
   const message = say('discordServer', { names: names.join(', ') })

@@ -1,3 +1,4 @@
+/** Writes the answers of `quorum setup` into the draft of quorum.yaml and quorum.env, section by section. */
 import { randomBytes } from 'node:crypto'
 import { dirname, join } from 'node:path'
 import { readEnvFile } from '../../config/env-file.ts'
@@ -11,16 +12,18 @@ import type { ClusterNodes } from './nodes.ts'
 import type { Tokens } from './proxmox-access.ts'
 import type { Trust } from './trust.ts'
 
-function pathOf({ configured }: ClusterNodes, { installation }: SetupContext): [string, number] {
+function findClusterPath({ configured }: ClusterNodes, { installation }: SetupContext): [string, number] {
   const { clusters } = installation.config
   return ['clusters', configured ? clusters.indexOf(configured) : clusters.length]
 }
 
 export function draftCluster(draft: Draft, cluster: ClusterNodes, trust: Trust, context: SetupContext): void {
   const { name, endpoints, configured } = cluster
-  const path = pathOf(cluster, context)
+  const path = findClusterPath(cluster, context)
+
   if (!configured) draft.append(['clusters'], { name })
   if (configured?.endpoints.join() !== endpoints.join()) draft.set([...path, 'endpoints'], endpoints)
+
   if (trust.kind === 'system') draft.delete([...path, 'tls'])
   if (trust.kind === 'pins') draft.set([...path, 'tls'], { fingerprints: trust.fingerprints })
   if (trust.kind === 'authority') {
@@ -31,11 +34,13 @@ export function draftCluster(draft: Draft, cluster: ClusterNodes, trust: Trust, 
 }
 
 export function draftTokens(draft: Draft, cluster: ClusterNodes, tokens: Tokens, context: SetupContext): void {
-  const path = pathOf(cluster, context)
+  const path = findClusterPath(cluster, context)
   const hasOtherClusters = context.installation.config.clusters.some(({ name }) => name !== cluster.name)
   const prefix = hasOtherClusters ? `PVE_${cluster.name.toUpperCase().replace(/\W/g, '_')}` : 'PVE'
+
   for (const kind of ['read', 'act'] as const) {
     if (tokens[kind] === cluster.configured?.tokens[kind]) continue
+
     draft.delete([...path, 'token'])
     draft.set([...path, 'tokens', kind], { id: tokens[kind].id })
     draft.setSecret(
@@ -49,26 +54,31 @@ export function draftTokens(draft: Draft, cluster: ClusterNodes, tokens: Tokens,
 export function draftChat(draft: Draft, chat: ChatAnswers, clusterName: string, context: SetupContext): void {
   const { config, shellEnv } = context.installation
   const saved: Record<string, unknown> = config.chat[chat.platform] ?? {}
+
   for (const { key, variable, value } of chat.secrets) {
     // An unchanged token stays where it is, which may be a file of its own. One from the shell would end with the shell.
     const isSaved = saved[key] instanceof Secret && saved[key].reveal() === value && !shellEnv[variable]
     if (!isSaved) draft.setSecret(['chat', chat.platform, key], variable, value)
   }
+
   for (const [key, value] of Object.entries(chat.settings)) {
     if (value) draft.set(['chat', chat.platform, key], value)
   }
+
   const target = `${chat.platform}:${chat.channelId}`
   const isListed = config.channels.some(
     ({ cluster = clusterName, post }) => cluster === clusterName && post.includes(target),
   )
   if (!isListed) draft.append(['channels'], { post: [target], language: context.flags.language })
+
   draftTeam(draft, chat, context)
 }
 
-/** What only a new quorum.yaml gets. Without `solo`, its only admin could never delete a VM. */
+/** Writes the settings that only a new quorum.yaml gets. Without `solo`, its only admin could never delete a VM. */
 export function draftFirstSettings(draft: Draft, { say }: SetupContext): void {
   draft.set(['oncall', 'tz'], Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC')
   draft.set(['approvals', 'solo'], '5m')
+
   for (const section of ['clusters', 'channels', 'roles', 'oncall', 'approvals'] as const) {
     draft.explain(section, say(`${section}Comment`))
   }
@@ -78,9 +88,14 @@ export function draftFirstSettings(draft: Draft, { say }: SetupContext): void {
 export function draftKey(draft: Draft, { installation, dialog, say }: SetupContext): void {
   const { env, config, configPath } = installation
   if (readEnvFile({ QUORUM_CONFIG: configPath }).QUORUM_KEY) return
+
   const place = { env, dataDir: readEnvironment(env).dataDir }
-  if (lookAtKey(place).kind !== 'none') draft.variables.QUORUM_KEY = loadKey(place).toString('hex')
-  // A container or a service may have run with this configuration and a key in its own data folder.
-  else if (config.clusters.length > 0) dialog.warn(say('keyElsewhere', { dataDir: place.dataDir }))
-  else draft.variables.QUORUM_KEY = randomBytes(32).toString('hex')
+  if (lookAtKey(place).kind !== 'none') {
+    draft.variables.QUORUM_KEY = loadKey(place).toString('hex')
+  } else if (config.clusters.length > 0) {
+    // A container or a service may have run with this configuration and a key in its own data folder.
+    dialog.warn(say('keyElsewhere', { dataDir: place.dataDir }))
+  } else {
+    draft.variables.QUORUM_KEY = randomBytes(32).toString('hex')
+  }
 }

@@ -27,11 +27,13 @@ export class Draft {
 
   has(path: Path): boolean {
     const node = this.#document.getIn(path, true)
-    return isNode(node) && !(isScalar(node) && /^(?:|~|null)$/.test(String(node.value)))
+    const isEmpty = isScalar(node) && /^(?:|~|null)$/.test(String(node.value))
+    return isNode(node) && !isEmpty
   }
 
   set(path: Path, value: unknown): void {
-    this.#provideMap(path.slice(0, -1))
+    this.#ensureMap(path.slice(0, -1))
+
     const node = this.#document.createNode(value)
     visit(node, {
       Scalar(_key, scalar) {
@@ -39,6 +41,7 @@ export class Draft {
         if (/^\d+$/.test(String(scalar.value))) scalar.type = 'QUOTE_DOUBLE'
       },
     })
+
     this.#document.setIn(path, typeof value === 'string' ? value : node)
   }
 
@@ -47,7 +50,7 @@ export class Draft {
   }
 
   append(path: Path, item: unknown): void {
-    this.#provideMap(path.slice(0, -1))
+    this.#ensureMap(path.slice(0, -1))
     if (!this.has(path)) this.#document.setIn(path, this.#document.createNode([]))
     this.#document.addIn(path, this.#document.createNode(item))
   }
@@ -72,19 +75,24 @@ export class Draft {
   get envText(): string {
     const saved = parseEnv(this.#envText) as Record<string, string>
     let lines = this.#envText.trimEnd().split('\n')
+
     for (const [name, value] of Object.entries(this.variables)) {
       if (saved[name] === value) continue
+
       const assignment = new RegExp(`^\\s*(?:export\\s+)?${name}\\s*=`)
       lines = [...lines.filter((line) => !assignment.test(line)), `${name}='${value}'`]
     }
+
     return `${lines.join('\n').trimStart()}\n`
   }
 
-  /** A key without a value counts as absent. An alias is replaced by a copy, so that its other uses do not change. */
-  #provideMap(path: Path): void {
-    if (path.length > 0) this.#provideMap(path.slice(0, -1))
+  /** Creates the maps along a path. An alias is replaced by a copy, so that its other uses do not change. */
+  #ensureMap(path: Path): void {
+    if (path.length > 0) this.#ensureMap(path.slice(0, -1))
+
     const node = this.#document.getIn(path, true)
     if (isCollection(node)) return
+
     const contents = isAlias(node) ? node.toJS(this.#document) : {}
     this.#document.setIn(path, this.#document.createNode(contents))
   }

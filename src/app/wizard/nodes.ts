@@ -1,3 +1,4 @@
+/** The step of `quorum setup` that asks for the address of a cluster and reads the certificates of its nodes. */
 import { isIPv6 } from 'node:net'
 import type { Config } from '../../config.ts'
 import { type Certificate, readCertificate } from '../../proxmox/http/certificate.ts'
@@ -25,34 +26,35 @@ export const connectTimeoutMs = 5000
 export async function askForNodes(context: SetupContext): Promise<ClusterNodes> {
   const { flags, dialog, say, installation } = context
   const { clusters } = installation.config
+
   const suggested = flags.cluster ? clusters.find(({ name }) => name === flags.cluster) : clusters[0]
   const { endpoints, online } = await dialog.ask(
     { message: say('node'), flag: '--node', answer: flags.node?.join(' '), suggestion: suggested?.endpoints.join(' ') },
     (addresses) => reachNodes(addresses, context),
   )
+
   const name = await askForClusterName(endpoints, context)
   const configured = clusters.find((cluster) => cluster.name === name)
-  if (!configured || endpoints.some((endpoint) => !configured.endpoints.includes(endpoint))) {
-    return { name, endpoints, online, configured }
-  }
-  // Naming one of the configured nodes must not drop the others.
-  if (endpoints.length === configured.endpoints.length) return { name, endpoints, online, configured }
-  return { name, ...(await reachNodes(configured.endpoints.join(' '), context)), configured }
+
+  // Naming some of the configured nodes must not drop the others.
+  const namesOnlySome =
+    configured !== undefined &&
+    endpoints.length !== configured.endpoints.length &&
+    endpoints.every((endpoint) => configured.endpoints.includes(endpoint))
+  if (!namesOnlySome) return { name, endpoints, online, configured }
+
+  const allNodes = await reachNodes(configured.endpoints.join(' '), context)
+  return { name, ...allNodes, configured }
 }
 
 async function reachNodes(
   addresses: string,
   { dialog, say, installation }: SetupContext,
 ): Promise<Pick<ClusterNodes, 'endpoints' | 'online'>> {
-  const endpoints = [
-    ...new Set(
-      addresses
-        .trim()
-        .split(/[\s,]+/)
-        .map((address) => readAddress(address, say)),
-    ),
-  ]
+  const typedAddresses = addresses.trim().split(/[\s,]+/)
+  const endpoints = [...new Set(typedAddresses.map((address) => readAddress(address, say)))]
   const configuredEndpoints = installation.config.clusters.flatMap((cluster) => cluster.endpoints)
+
   const online: OnlineNode[] = []
   for (const endpoint of endpoints) {
     const certificate = await readCertificate(endpoint, connectTimeoutMs)
@@ -60,11 +62,13 @@ async function reachNodes(
       online.push({ endpoint, certificate })
       continue
     }
+
     const problem = say('nodeSilent', { endpoint, why: certificate.why })
     // A configured node may be off for now, while a new address that does not answer is probably mistyped.
     if (!configuredEndpoints.includes(endpoint)) throw new UserError(problem)
     dialog.warn(problem)
   }
+
   const [first, ...others] = online
   if (!first) throw new UserError(say('noNodeAnswers'))
   return { endpoints, online: [first, ...others] }
@@ -84,6 +88,7 @@ function askForClusterName(endpoints: string[], { flags, dialog, say, installati
   const { clusters } = installation.config
   const owner = clusters.find((cluster) => cluster.endpoints.some((endpoint) => endpoints.includes(endpoint)))
   const answer = flags.cluster ?? (clusters.length === 0 ? 'main' : owner?.name)
+
   const message = say('clusterName', { names: clusters.map(({ name }) => name).join(', ') || '-' })
   return dialog.ask({ message, flag: '--cluster', answer }, async (name) => {
     if (!/^[A-Za-z0-9][\w.-]{0,62}$/.test(name)) throw new UserError(say('nameMalformed'))

@@ -1,3 +1,4 @@
+/** The step of `quorum setup` that gets access to Proxmox: by a login, by a token that is pasted, or by the saved tokens. */
 import { Secret } from '../../core/secret.ts'
 import { shellOptions } from '../../core/shell.ts'
 import { missingAudits } from '../../features/doctor/cluster-checks.ts'
@@ -20,7 +21,7 @@ export type ProxmoxAccess =
   | { method: 'login'; auth: Auth; validTokens: Partial<Tokens> }
   | { method: 'token' | 'keep'; auth: Auth; tokens: Tokens }
 
-/** Changes nothing on Proxmox. */
+/** Asks for the credentials and tests them. It changes nothing on Proxmox. */
 export async function askForAccess(
   node: TrustedNode,
   cluster: ClusterNodes,
@@ -28,10 +29,11 @@ export async function askForAccess(
 ): Promise<ProxmoxAccess> {
   const { flags, dialog, say } = context
   if (flags.tokenId) return askForToken(node, context)
+
   const validTokens = await findValidTokens(node, cluster, context)
   if (flags.password) return { method: 'login', auth: await logIn(node, context), validTokens }
 
-  const login = { value: 'login', label: say('methodLogin', { user: userOf(context) }) } as const
+  const login = { value: 'login', label: say('methodLogin', { user: readLoginUser(context) }) } as const
   const token = { value: 'token', label: say('methodToken') } as const
   const keep = { value: 'keep', label: say('methodKeep') } as const
   const { read, act } = validTokens
@@ -39,6 +41,7 @@ export async function askForAccess(
     say('method'),
     read && act ? [keep, login, token] : [login, token],
   )
+
   if (method === 'keep' && read && act) return { method, auth: { token: read }, tokens: { read, act } }
   if (method === 'token') return askForToken(node, context)
   return { method: 'login', auth: await logIn(node, context), validTokens }
@@ -53,6 +56,7 @@ async function findValidTokens(
   for (const kind of ['read', 'act'] as const) {
     const token = configured?.tokens[kind]
     if (!token) continue
+
     try {
       await withSetupClient(node, { token }, (client) => client.version())
       valid[kind] = token
@@ -64,18 +68,19 @@ async function findValidTokens(
   return valid
 }
 
-function userOf({ flags: { user = 'root' } }: SetupContext): string {
+function readLoginUser({ flags: { user = 'root' } }: SetupContext): string {
   return user.includes('@') ? user : `${user}@pam`
 }
 
 async function logIn(node: TrustedNode, context: SetupContext): Promise<Auth> {
   const { flags, dialog, say } = context
-  const user = userOf(context)
+  const user = readLoginUser(context)
   const question = {
     message: say('password', { user }),
     flag: '--password (PVE_ROOT_PASSWORD)',
     answer: flags.password,
   }
+
   const { password, needsSecondFactor } = await dialog.askSecret(question, async (typed) => {
     const login = await sendPassword(node, user, typed).catch(explainRefusal(say, 'passwordRefused'))
     return { password: typed, needsSecondFactor: login.needsSecondFactor }
@@ -97,9 +102,12 @@ async function askForToken(node: TrustedNode, { flags, dialog, say }: SetupConte
     if (!/^[^\s:/!=$]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/.test(typed)) throw new UserError(say('tokenIdMalformed'))
     return typed
   })
+
   const question = { message: say('tokenSecret'), flag: '--token-secret (PVE_TOKEN_SECRET)', answer: flags.tokenSecret }
   return dialog.askSecret(question, async (pasted) => {
-    const token = { id, secret: new Secret(readToken(pasted.replace('PVEAPIToken=', '').replace(`${id}=`, ''), say)) }
+    // People also paste the whole header, `PVEAPIToken=ID=SECRET`.
+    const secret = readToken(pasted.replace('PVEAPIToken=', '').replace(`${id}=`, ''), say)
+    const token = { id, secret: new Secret(secret) }
     await requireReadAccess(node, token, say)
     return { method: 'token', auth: { token }, tokens: { read: token, act: token } }
   })
@@ -111,6 +119,7 @@ export async function requireReadAccess(node: TrustedNode, token: ApiToken, say:
     explainRefusal(say, 'tokenRefused'),
   )
   if (missingAudits(permissions).length === 0) return
+
   const [user = ''] = token.id.split('!')
   const line = `pveum acl modify / ${shellOptions({ users: user, tokens: token.id, roles: 'PVEAuditor' })}`
   throw new UserError(say('tokenCannotRead', { token: token.id, line }))

@@ -10,7 +10,7 @@ import type { Rollback } from './rollback.ts'
 
 const user = 'quorum@pve'
 
-/** What the commands need of the token `act` on this version of Proxmox VE. */
+/** Lists the privileges that the commands need on the token `act` on this version of Proxmox VE. */
 export async function readNeededPrivileges(client: SetupClient): Promise<string[]> {
   const [catalogue, { major }, roles] = await Promise.all([loadCatalogue(), client.version(), client.accessRoles()])
   return keepKnownPrivileges(everyPrivilege(catalogue, 'act', major), roles)
@@ -23,6 +23,7 @@ export async function provideAccount(
   rollback: Rollback,
 ): Promise<Tokens> {
   await provideRole(client, rollback)
+
   const [users, acl] = await Promise.all([client.users(), client.accessList()])
   const account = users.find(({ id }) => id === user)
   if (!account) {
@@ -35,6 +36,7 @@ export async function provideAccount(
   async function grant(subject: 'users' | 'tokens', who: string, role: string): Promise<void> {
     // Somebody who has given the role on a pool only has limited Quorum on purpose.
     if (acl.some((entry) => entry.who === who && entry.role === role)) return
+
     const entry = { [subject]: who, roles: role }
     await rollback.track(client.updateAccess({ path: '/', ...entry }), {
       line: `pveum acl delete / ${shellOptions(entry)}`,
@@ -43,9 +45,10 @@ export async function provideAccount(
   }
 
   async function provideToken(kind: keyof Tokens): Promise<ApiToken> {
-    const valid = validTokens[kind]
+    const validToken = validTokens[kind]
     const isShared = validTokens.read?.id === validTokens.act?.id
-    if (valid?.id.startsWith(`${user}!`) && !isShared) return valid
+    if (validToken?.id.startsWith(`${user}!`) && !isShared) return validToken
+
     // Another installation may use a token whose secret is not known here, so it is never replaced.
     const name = findFreeName(kind, account?.tokens ?? [])
     return rollback.track(client.createToken(user, name, { privsep: kind === 'read' }), {
@@ -56,6 +59,7 @@ export async function provideAccount(
 
   await grant('users', user, roleFor.act)
   await grant('users', user, roleFor.read)
+
   const tokens = { read: await provideToken('read'), act: await provideToken('act') }
   await grant('tokens', tokens.read.id, roleFor.read)
   return tokens
@@ -65,17 +69,20 @@ async function provideRole(client: SetupClient, rollback: Rollback): Promise<voi
   const role = roleFor.act
   const [needed, roles] = await Promise.all([readNeededPrivileges(client), client.accessRoles()])
   const existing = roles.find(({ name }) => name === role)
+
   if (!existing) {
     return rollback.track(client.createRole(role, needed), {
       line: `pveum role delete ${role}`,
       run: () => client.deleteRole(role),
     })
   }
-  const before = keepKnownPrivileges(existing.privileges, roles)
-  const missing = needed.filter((privilege) => !before.includes(privilege))
+
+  const presentPrivileges = keepKnownPrivileges(existing.privileges, roles)
+  const missing = needed.filter((privilege) => !presentPrivileges.includes(privilege))
   if (missing.length === 0) return
-  await rollback.track(client.setRolePrivileges(role, [...before, ...missing]), {
-    line: `pveum role modify ${role} ${shellOptions({ privs: before.join(',') })}`,
-    run: () => client.setRolePrivileges(role, before),
+
+  await rollback.track(client.setRolePrivileges(role, [...presentPrivileges, ...missing]), {
+    line: `pveum role modify ${role} ${shellOptions({ privs: presentPrivileges.join(',') })}`,
+    run: () => client.setRolePrivileges(role, presentPrivileges),
   })
 }

@@ -1,3 +1,4 @@
+/** The step of `quorum setup` that decides how the certificates of a cluster's nodes are verified. */
 import { existsSync } from 'node:fs'
 import { lookAtCertificate } from '../../proxmox/http/certificate.ts'
 import type { Auth } from '../../proxmox/http/credentials.ts'
@@ -27,18 +28,21 @@ export async function confirmCertificate(
 ): Promise<TrustedNode> {
   const { flags, dialog, say } = context
   const { endpoint } = node
+
   const { fingerprint, subject, issuer, validUntil } = node.certificate
   const date = new Date(validUntil).toISOString().slice(0, 10)
   dialog.info(say('certificate', { endpoint, subject, issuer, date, fingerprint }))
+
   if (flags.fingerprint) {
-    const expected = flags.fingerprint.flatMap((list) => list.split(',')).map(hexDigitsOf)
-    if (!expected.includes(hexDigitsOf(fingerprint))) throw new UserError(say('fingerprintDiffers', { endpoint }))
+    const expected = flags.fingerprint.flatMap((list) => list.split(',')).map(toHexDigits)
+    if (!expected.includes(toHexDigits(fingerprint))) throw new UserError(say('fingerprintDiffers', { endpoint }))
   } else if (flags.ca) {
     await readGivenAuthority(flags.ca, [node], context)
-  } else if (!(await verifiesAll(configuredTrustOf(cluster), [node]))) {
+  } else if (!(await verifiesAll(readConfiguredTrust(cluster), [node]))) {
     dialog.info(say('compareCertificate'))
     await dialog.confirmTrust(say('sameFingerprint'), say('fingerprintMissing', { fingerprint }))
   }
+
   return { endpoint, tls: { fingerprints: [fingerprint] } }
 }
 
@@ -52,24 +56,30 @@ export async function chooseTrust(
   const { flags, dialog, say } = context
   const { online, configured } = cluster
   if (flags.ca) return { kind: 'authority', pem: await readGivenAuthority(flags.ca, online, context) }
-  const previous = configuredTrustOf(cluster)
+
+  const configuredTrust = readConfiguredTrust(cluster)
   const hasOfflineNodes = online.length < cluster.endpoints.length
-  if ((previous.ca || hasOfflineNodes) && (await verifiesAll(previous, online))) return { kind: 'unchanged' }
+  const prefersConfigured = configuredTrust.ca || hasOfflineNodes
+  if (prefersConfigured && (await verifiesAll(configuredTrust, online))) return { kind: 'unchanged' }
+
   if (await verifiesAll(systemAuthorities, online)) return { kind: 'system' }
+
   const pem = await withSetupClient(first, auth, (client) => client.clusterAuthority())
   if (await verifiesAll({ ca: pem }, online)) return { kind: 'authority', pem }
 
+  // No authority covers all nodes, so each is pinned. The first one was confirmed before the login.
   for (const node of online.slice(1)) await confirmCertificate(node, cluster, context)
   dialog.warn(say('pinned'))
+
   const fingerprints = online.map(({ certificate }) => certificate.fingerprint)
   if (hasOfflineNodes) fingerprints.push(...(configured?.tls.fingerprints ?? []))
   return { kind: 'pins', fingerprints: [...new Set(fingerprints)] }
 }
 
 /** Also reads the line of openssl, `sha256 Fingerprint=AB:CD:…`. */
-const hexDigitsOf = (fingerprint: string): string => fingerprint.replace(/^.*=|[\s:]/g, '').toUpperCase()
+const toHexDigits = (fingerprint: string): string => fingerprint.replace(/^.*=|[\s:]/g, '').toUpperCase()
 
-function configuredTrustOf({ configured }: ClusterNodes): TlsTrust {
+function readConfiguredTrust({ configured }: ClusterNodes): TlsTrust {
   if (!configured || (configured.tls.ca && !existsSync(configured.tls.ca))) return systemAuthorities
   return trustOf(configured)
 }
@@ -83,6 +93,6 @@ async function readGivenAuthority(path: string, nodes: OnlineNode[], { say }: Se
 }
 
 async function verifiesAll(trust: TlsTrust, nodes: OnlineNode[]): Promise<boolean> {
-  const looks = await Promise.all(nodes.map(({ endpoint }) => lookAtCertificate(endpoint, trust, connectTimeoutMs)))
-  return looks.every(({ kind }) => kind === 'trusted')
+  const results = await Promise.all(nodes.map(({ endpoint }) => lookAtCertificate(endpoint, trust, connectTimeoutMs)))
+  return results.every(({ kind }) => kind === 'trusted')
 }
