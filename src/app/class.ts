@@ -12,9 +12,10 @@ interface ClassOptions {
   size: number
 }
 
-/** A bot with a web chat and the course, and nothing else: it reads no quorum.yaml and has no cluster of its own. */
+/** Starts the bot of `quorum class`, with a web chat and the course and nothing else. It reads no quorum.yaml and has no cluster of its own. */
 export async function startClass({ environment, listen, publicUrl, size }: ClassOptions): Promise<Running & ClassKeys> {
   const key = loadKey({ dataDir: environment.dataDir, env: {} })
+
   const defaults = loadConfig({ role: 'lab', env: {} })
   const anyFreePort = { host: '127.0.0.1', port: 0 }
   const config: Config = {
@@ -25,12 +26,13 @@ export async function startClass({ environment, listen, publicUrl, size }: Class
     oncall: { ...defaults.oncall, tz: Intl.DateTimeFormat().resolvedOptions().timeZone },
     http: { listen: anyFreePort, monitoring: { listen: anyFreePort }, publicUrl },
   }
+
   const classKeys = deriveKeys(key)
   const bot = await startBot({ config, environment, key, membership: localMembership(false), classKeys })
   return { ...bot, ...classKeys }
 }
 
-/** They follow from the key in the data folder, so what the teacher has written on the board still holds after a restart. */
+/** The PIN and the teacher's key follow from the key in the data folder, so what the teacher has written on the board still holds after a restart. */
 function deriveKeys(key: Buffer): ClassKeys {
   const derive = (purpose: string): Buffer => createHmac('sha256', key).update(purpose).digest()
   return {

@@ -5,11 +5,12 @@ import { IncidentService } from '../features/incidents/incident-service.ts'
 import { IncidentStore } from '../features/incidents/incident-store.ts'
 import { type Runtime, words } from './runtime.ts'
 
-/** The incidents in Redis, and the channels that they are posted to. */
+/** Opens the incidents in Redis, and finds the channels that they are posted to. */
 export function openIncidents(runtime: Runtime, lab: boolean) {
   const { access, outbox, audit } = runtime
   const store = new IncidentStore(runtime.queueRedis, runtime.prefix, runtime.seal)
-  const posts = (cluster: string) => postsOf(runtime, cluster, lab)
+  const posts = (cluster: string) => listPosts(runtime, cluster, { lab })
+
   const incidents = new IncidentService({
     store,
     outbox,
@@ -21,23 +22,24 @@ export function openIncidents(runtime: Runtime, lab: boolean) {
   return { store, posts, incidents }
 }
 
-/**
- * The channels of a cluster, each in its language. Without any, the lab posts to its own chat, and others post nothing.
- */
-function postsOf(runtime: Runtime, cluster: string, lab: boolean): Post[] {
+/** Lists the channels of a cluster, each with its language. If none is configured, only the lab posts, to its own chat. */
+function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean }): Post[] {
   const { channels, oncall } = runtime.config
-  const readerIn = (language: Language = 'en'): Reader => readerOf(words, runtime.access, { language, tz: oncall.tz })
+  const createReader = (language: Language = 'en'): Reader =>
+    readerOf(words, runtime.access, { language, tz: oncall.tz })
+
   if (channels.length === 0 && lab) {
     const labChat: Post = {
       target: 'web:general',
       // Posts are kept for the life of a process, and the person in the lab can change their language.
       get reader(): Reader {
-        return readerIn(runtime.labLanguage?.read())
+        return createReader(runtime.labLanguage?.read())
       },
     }
     return [labChat]
   }
+
   return channels
     .filter((channel) => (channel.cluster ?? cluster) === cluster)
-    .flatMap(({ post, language }) => post.map((target) => ({ target, reader: readerIn(language) })))
+    .flatMap(({ post, language }) => post.map((target) => ({ target, reader: createReader(language) })))
 }

@@ -16,7 +16,7 @@ export interface LabSettings {
   /** Used only by the worker. */
   rootPassword: string
   control: string
-  /** Of the page where people enter secrets; the worker needs it for its links. */
+  /** The port of the page where people enter secrets. The worker needs it for its links. */
   linkPort: number
   redisUrl: string | undefined
   prefix: string
@@ -35,7 +35,7 @@ export interface ReadyMessage {
 }
 
 const restartAfterMs = 300
-/** After an end before it was ready, such as a mistake in a file that was just saved. */
+/** This wait follows an exit before the child was ready, such as from a mistake in a file that was just saved. */
 const retryAfterMs = 3000
 const killAfterMs = 4000
 
@@ -60,20 +60,26 @@ export class LabChild {
   /** After the first start `resolve` and `reject` have no effect. */
   #start(resolve: (chatUrl: string | undefined) => void, reject: (error: Error) => void): void {
     let isReady = false
+
     const program = join(import.meta.dirname, '../cli.js')
-    const log = openSync(this.#settings.logFile, 'a')
-    this.#process = fork(program, [this.#name], { stdio: ['ignore', log, 'inherit', 'ipc'] })
-    closeSync(log)
+    const logDescriptor = openSync(this.#settings.logFile, 'a')
+    this.#process = fork(program, [this.#name], { stdio: ['ignore', logDescriptor, 'inherit', 'ipc'] })
+    closeSync(logDescriptor)
+
     this.#process.send({ ...this.#settings, clock: this.#readClock() } satisfies LabSettings & ClockMessage)
     this.#process.on('message', ({ chatUrl }: ReadyMessage) => {
       isReady = true
       resolve(chatUrl)
     })
+
     this.#process.on('exit', (code) => {
       if (this.#isStopping) return
       if (!isReady) reject(new Error(`${this.#name} ended with ${code} before it was ready`))
-      const restart = () => !this.#isStopping && this.#start(resolve, reject)
-      setTimeout(restart, isReady || this.#isRestarting ? restartAfterMs : retryAfterMs)
+
+      const waitMs = isReady || this.#isRestarting ? restartAfterMs : retryAfterMs
+      setTimeout(() => {
+        if (!this.#isStopping) this.#start(resolve, reject)
+      }, waitMs)
       this.#isRestarting = false
     })
   }
@@ -95,6 +101,7 @@ export class LabChild {
 
   #end(child: ChildProcess): Promise<void> {
     if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve()
+
     return new Promise((resolve) => {
       const timer = setTimeout(() => child.kill('SIGKILL'), killAfterMs)
       child.once('exit', () => {

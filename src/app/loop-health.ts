@@ -1,3 +1,4 @@
+/** Notices when the workers no longer watch a cluster or update its incidents, and tells its channels. */
 import { randomUUID } from 'node:crypto'
 import { CardStage, type Outbox } from '../core/cards/outbox.ts'
 import { fill } from '../core/language.ts'
@@ -39,8 +40,8 @@ interface WatchedCluster {
 
 /** One error can be a reconnect, which the next round makes up for. */
 const errorsUntilFailing = 3
-/** Longer than a restart or the takeover by another worker. */
-const leastSilenceMs = 45_000
+/** This is longer than a restart or the takeover by another worker. */
+const minSilenceMs = 45_000
 
 const errorsKey = ({ prefix, cluster }: WatchedCluster, loop: Loop): string =>
   `${prefix}:loop-errors:${loop}:${cluster}`
@@ -49,6 +50,7 @@ const errorsKey = ({ prefix, cluster }: WatchedCluster, loop: Loop): string =>
 export async function countLoopError(watched: WatchedCluster, loop: Loop): Promise<void> {
   const key = errorsKey(watched, loop)
   const keepMs = Math.max(10_000, 3 * watched.pollMs)
+
   // If Redis refuses this too, the bot still notices that no poll is stored.
   await watched.redis
     .multi()
@@ -62,7 +64,7 @@ interface MonitorOptions extends WatchedCluster {
   outbox: Outbox
   posts: readonly Post[]
   checkEveryMs: number
-  /** Undefined if no worker has ever polled this cluster. */
+  /** Reads when a worker last polled this cluster, if one ever has. */
   lastPolledAt(): Promise<number | undefined>
 }
 
@@ -80,21 +82,27 @@ export class LoopMonitor {
   }
 
   async check(): Promise<void> {
-    const { redis, lastPolledAt, checkEveryMs, pollMs } = this.#options
-    const polledAt = await lastPolledAt()
+    const polledAt = await this.#options.lastPolledAt()
     const hasPolledAgain = this.#polledAt !== undefined && polledAt !== this.#polledAt
-    this.#silentChecks = polledAt !== undefined && polledAt === this.#polledAt ? this.#silentChecks + 1 : 0
+    const isUnchanged = polledAt !== undefined && polledAt === this.#polledAt
+    this.#silentChecks = isUnchanged ? this.#silentChecks + 1 : 0
     this.#polledAt = polledAt
-    const isSilent = this.#silentChecks * checkEveryMs > Math.max(leastSilenceMs, 5 * pollMs)
-    const errorCounts = await redis.mget(loops.map((loop) => errorsKey(this.#options, loop)))
-    this.failing = loops.filter(
-      (loop, i) => Number(errorCounts[i]) >= errorsUntilFailing || (loop === 'watcher' && isSilent),
-    )
+
+    this.failing = await this.#findFailingLoops()
+
     for (const loop of loops) {
       if (this.failing.includes(loop)) await this.#announceFailure(loop)
       // Errors also stop when the worker dies, so only a new poll proves a recovery.
       else if (hasPolledAgain) await this.#announceRecovery(loop)
     }
+  }
+
+  async #findFailingLoops(): Promise<Loop[]> {
+    const { redis, checkEveryMs, pollMs } = this.#options
+    const isSilent = this.#silentChecks * checkEveryMs > Math.max(minSilenceMs, 5 * pollMs)
+    const errorCounts = await redis.mget(loops.map((loop) => errorsKey(this.#options, loop)))
+
+    return loops.filter((loop, i) => Number(errorCounts[i]) >= errorsUntilFailing || (loop === 'watcher' && isSilent))
   }
 
   /** Holds the id of the card about the present failure, which all bots share. */
@@ -115,6 +123,7 @@ export class LoopMonitor {
   async #announceRecovery(loop: Loop): Promise<void> {
     const { redis, cluster } = this.#options
     if (!(await redis.exists(this.#cardIdKey(loop)))) return
+
     await this.#post(loop, CardStage.final, (say) => ({ title: fill(say[loop].working, { cluster }), state: 'ok' }))
     await redis.del(this.#cardIdKey(loop))
   }
@@ -123,6 +132,7 @@ export class LoopMonitor {
     const { redis, outbox, posts } = this.#options
     const cardId = await redis.get(this.#cardIdKey(loop))
     if (cardId === null) return
+
     for (const { target, reader } of posts) {
       await outbox.put({ key: `loop-${cardId}-${target}`, target, order, message: messageIn(texts[reader.language]) })
     }

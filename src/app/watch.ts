@@ -1,3 +1,4 @@
+/** Starts the watchers, which poll each cluster and turn what has changed into events. */
 import type { Config } from '../config.ts'
 import { ClusterPoller } from '../features/watch/cluster-poller.ts'
 import { compareSnapshot } from '../features/watch/compare.ts'
@@ -24,7 +25,7 @@ export function watcherOf(parts: {
   pollMs: number
   holder: string
   clock: { now(): number; steady(): number }
-  /** The simulator's clock, in milliseconds. Absent: the clock skew is measured with the HA manager's timestamps. */
+  /** The simulator's clock, in milliseconds. Without it, the clock skew is measured with the HA manager's timestamps. */
   clusterTime?: (() => number) | undefined
   warn(about: object, text: string): void
   /** Called for each round that throws. A cluster that does not answer is an event, not such a failure. */
@@ -33,9 +34,14 @@ export function watcherOf(parts: {
   const { cluster, clusterTime, clock, warn } = parts
   const withClockSkew = (state: WatchState | undefined) =>
     state && clusterTime ? { ...state, clockSkewMs: Math.round(clusterTime() - clock.now()) } : state
-  const onError = (text: string) => throttle(clock, (error) => warn({ cluster, error }, text))
-  const poller = new ClusterPoller({ proxmox: parts.proxmox, onError: onError('a request to the cluster failed') })
-  const logFailure = onError('the watcher failed and tries again')
+
+  const createErrorLog = (text: string) => throttle(clock, (error) => warn({ cluster, error }, text))
+  const poller = new ClusterPoller({
+    proxmox: parts.proxmox,
+    onError: createErrorLog('a request to the cluster failed'),
+  })
+  const logFailure = createErrorLog('the watcher failed and tries again')
+
   return new Watcher({
     ...parts,
     poll: (state, time) => poller.poll(state, time),
@@ -65,6 +71,7 @@ export function startWatchers(runtime: Runtime, config: Config, clusters: Cluste
         countLoopError({ redis: runtime.queueRedis, prefix: runtime.prefix, cluster: name, pollMs }, 'watcher'),
     }),
   )
+
   for (const watcher of watchers) watcher.start()
   return { close: () => Promise.all(watchers.map((watcher) => watcher.stop())) }
 }
@@ -76,16 +83,18 @@ export async function watchMetrics(
 ): Promise<string> {
   const rows = await Promise.all(
     [...logs].map(async ([cluster, log]) => {
-      const [at, view] = await Promise.all([log.lastPolledAt(), log.view()])
-      if (at === undefined) return []
+      const [polledAt, view] = await Promise.all([log.lastPolledAt(), log.view()])
+      if (polledAt === undefined) return []
+
       const label = `{cluster="${cluster}"}`
-      const age = Math.max(0, (now() - at) / 1000)
+      const ageSeconds = Math.max(0, (now() - polledAt) / 1000)
       return [
-        `quorum_watch_last_look_age_seconds${label} ${age}`,
+        `quorum_watch_last_look_age_seconds${label} ${ageSeconds}`,
         `quorum_watch_fresh${label} ${view?.state === 'fresh' ? 1 : 0}`,
       ]
     }),
   )
+
   const help = [
     '# HELP quorum_watch_last_look_age_seconds Time since the watcher last looked at the cluster.',
     '# TYPE quorum_watch_last_look_age_seconds gauge',
@@ -96,16 +105,17 @@ export async function watchMetrics(
 }
 
 const repeatErrorAfterMs = 10 * 60_000
-const mostErrors = 100
+const maxRememberedErrors = 100
 
 /** Logs the same error only every ten minutes, not with every poll. */
 function throttle(clock: { steady(): number }, log: (error: string) => void): (error: unknown) => void {
   const loggedAt = new Map<string, number>()
   return (error) => {
     const text = String(error)
-    const last = loggedAt.get(text)
-    if (last !== undefined && clock.steady() - last < repeatErrorAfterMs) return
-    if (loggedAt.size > mostErrors) loggedAt.clear()
+    const lastLoggedAt = loggedAt.get(text)
+    if (lastLoggedAt !== undefined && clock.steady() - lastLoggedAt < repeatErrorAfterMs) return
+
+    if (loggedAt.size > maxRememberedErrors) loggedAt.clear()
     loggedAt.set(text, clock.steady())
     log(text)
   }

@@ -1,3 +1,4 @@
+/** Connects the bot process to Discord, and keeps trying while Discord does not answer. */
 import { argumentHelp } from '../../chat/discord/argument-help.ts'
 import type { DiscordConnection } from '../../chat/discord/discord.ts'
 import type { Config } from '../../config.ts'
@@ -16,13 +17,14 @@ import { reportingUndelivered } from './undelivered.ts'
 
 type Discord = NonNullable<Awaited<ReturnType<typeof openDiscordMembership>>>
 
-/** Undefined without a token. discord.js is loaded only then. */
+/** Opens the lookup of people's roles if Discord has a token. Only then is discord.js loaded. */
 export async function openDiscordMembership({ chat }: Config, { log }: Runtime) {
   const { token, guilds = [], apiUrl } = chat.discord ?? {}
   if (!token) {
     log.info('Discord is off: it has no token')
     return undefined
   }
+
   const { discordMembership } = await import('../../chat/discord/discord.ts')
   const access = { token, guilds, apiUrl }
   return { access, membership: discordMembership({ ...access, now: Date.now, log }) }
@@ -32,7 +34,7 @@ export const discordPermissions = async (access: Discord['access']) =>
   (await import('../../chat/discord/permissions.ts')).lookAtPermissions(access)
 
 const firstWaitMs = 1000
-const longestWaitMs = 300_000
+const maxWaitMs = 300_000
 /** The bot starts without Discord if it does not connect within this time, and keeps trying. */
 const startWithinMs = 10_000
 
@@ -55,38 +57,44 @@ export async function openDiscord(
   parts: Parts,
 ): Promise<{ connected(): boolean; troubles(): string[]; close(): Promise<void> }> {
   const { config, lab, runtime } = parts
-  const ended = new AbortController()
+  const closing = new AbortController()
   let discord: DiscordConnection | undefined
   let unregisteredServers: string[] = []
+
   const keepRegistering = async (connection: DiscordConnection, onFirstTry: () => void): Promise<void> => {
-    for (let waitMs = firstWaitMs; !ended.signal.aborted; waitMs = Math.min(waitMs * 2, longestWaitMs)) {
+    for (let waitMs = firstWaitMs; !closing.signal.aborted; waitMs = Math.min(waitMs * 2, maxWaitMs)) {
       unregisteredServers = (await connection.register()).failed
       onFirstTry()
       if (unregisteredServers.length === 0) return
-      await pause(waitMs, ended.signal)
+      await pause(waitMs, closing.signal)
     }
   }
-  const keepTrying = async (onFirstTry: () => void) => {
-    for (let waitMs = firstWaitMs; !ended.signal.aborted; waitMs = Math.min(waitMs * 2, longestWaitMs)) {
+
+  const keepConnecting = async (onFirstTry: () => void) => {
+    for (let waitMs = firstWaitMs; !closing.signal.aborted; waitMs = Math.min(waitMs * 2, maxWaitMs)) {
       try {
         discord = await connect(parts)
-        if (ended.signal.aborted) return discord.close()
+        if (closing.signal.aborted) return discord.close()
+
         parts.deliver(reportingUndelivered(discord.carrier(deliveryErrors, cardLookOf(config, lab)), runtime))
         // Registration comes second, since Discord can refuse or delay it for hours and alerts must not wait.
         return await keepRegistering(discord, onFirstTry)
       } catch (error) {
         onFirstTry()
         runtime.log.error({ error: (error as Error).message, againInMs: waitMs }, 'no connection to Discord')
-        await pause(waitMs, ended.signal)
+        await pause(waitMs, closing.signal)
       }
     }
   }
-  await Promise.race([new Promise<void>((resolve) => void keepTrying(resolve)), pause(startWithinMs, ended.signal)])
+
+  const firstTry = new Promise<void>((resolve) => void keepConnecting(resolve))
+  await Promise.race([firstTry, pause(startWithinMs, closing.signal)])
+
   return {
     connected: () => discord?.connected() ?? false,
     troubles: () => unregisteredServers.map((server) => `commands are not registered: ${server}`),
     async close() {
-      ended.abort()
+      closing.abort()
       await discord?.close()
     },
   }
@@ -96,6 +104,7 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
   const { inbox, runtime, readers, preferences, known, note } = parts
   const { connectDiscord } = await import('../../chat/discord/discord.ts')
   const { catalogue, access, seal, cards, log } = runtime
+
   const cached = withCompletionCache(readers)
   const clusters = readers.names
   const help = argumentHelp({
@@ -104,6 +113,7 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
     languageOf: async (identity, locales) =>
       (await preferences.language(identity)) ?? access.person(identity)?.language ?? spoken(...locales) ?? 'en',
   })
+
   return connectDiscord({
     ...known.access,
     membership: known.membership,

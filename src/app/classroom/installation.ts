@@ -36,7 +36,7 @@ export interface Host {
 
 export interface Installation {
   services: DispatchServices
-  /** Of its incidents. */
+  /** The language in which its incidents are posted. */
   language: Language
   /** Ends jobs and the watcher. The services work until `close`. */
   stopWorker(): Promise<void>
@@ -54,24 +54,28 @@ interface Options {
   services: Pick<DispatchServices, 'student' | 'preferences'>
 }
 
-const prefixOf = ({ runtime }: Host, clusterId: string): string => `${runtime.prefix}-student-${clusterId}`
-const folderOf = ({ folder }: Host, clusterId: string): string => join(folder, 'practice', clusterId)
+const studentPrefix = ({ runtime }: Host, clusterId: string): string => `${runtime.prefix}-student-${clusterId}`
+const practiceFolder = ({ folder }: Host, clusterId: string): string => join(folder, 'practice', clusterId)
 
 export async function startInstallation(options: Options): Promise<Installation> {
   const { host, record, sim, language, outbox } = options
-  const dataDir = folderOf(host, record.clusterId)
+
+  const dataDir = practiceFolder(host, record.clusterId)
   const caPath = join(dataDir, 'pve-root-ca.pem')
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
   await writeFile(caPath, sim.ca)
-  const config = configOf(options, caPath)
+
+  const config = buildConfig(options, caPath)
   const environment = { ...host.environment, dataDir, labControl: sim.control }
   const runtime = createStudentRuntime(options, config, environment)
+
   const parts = { config, environment, writers: openWriters(runtime), secrets: practiceSecrets(outbox) }
   const worker = await runWorker(runtime, { ...parts, root: true, lab: true }).catch(async (error) => {
     await runtime.close()
     throw error
   })
   paceDrills(worker.drills, sim)
+
   // The chats find the card that answers an event by the host's hash. The worker plans with this same object.
   const services = Object.assign(worker.services, options.services, { hash: host.services.hash })
   return {
@@ -89,12 +93,16 @@ function createStudentRuntime(
   environment: Environment,
 ): Runtime {
   const { catalogue, queueRedis, requestRedis } = host.runtime
+
   // Subscriptions end with their connection, so this one is not shared. The host logs when Redis is away.
   const subscriber = connect(environment.redis!, 'queue', () => {}).setMaxListeners(0)
+
   // Students break their clusters on purpose, so warnings would only fill the log of the real installation.
   const log = host.runtime.log.child({ student: record.identity }, { level: 'error' })
+
   const key = Buffer.from(hkdfSync('sha256', host.key, record.clusterId, 'quorum student v1', 32))
   const labTime = (): number => Math.round(sim.cluster.clock.now() * 1000)
+
   const runtime = createRuntime(
     { config, environment, key, labTime, membership: localMembership(false) },
     { log, catalogue, queueRedis, requestRedis, subscriber, disconnect: () => subscriber.disconnect() },
@@ -114,24 +122,28 @@ function paceDrills({ polling }: DrillServices, { cluster: { clock } }: RunningS
 /** Deletes the jobs, incidents, reports and audit trail of a cluster whose installation is closed. */
 export async function deleteInstallation(host: Host, clusterId: string): Promise<void> {
   const redis = host.runtime.queueRedis
-  for await (const keys of redis.scanStream({ match: `${prefixOf(host, clusterId)}:*`, count: 5000 })) {
+  for await (const keys of redis.scanStream({ match: `${studentPrefix(host, clusterId)}:*`, count: 5000 })) {
     if (keys.length > 0) await redis.unlink(keys)
   }
-  await rm(folderOf(host, clusterId), { recursive: true, force: true })
+
+  await rm(practiceFolder(host, clusterId), { recursive: true, force: true })
 }
 
-/** As seldom as the watcher can ask without losing its connection, which is closed after three idle seconds. */
+/** A connection is closed after three idle seconds, so this is the slowest poll that keeps the watcher's open. */
 const pollMs = 2500
 
 const defaults = loadConfig({ role: 'lab', env: {} })
 
-function configOf({ host, record, sim, language }: Options, ca: string): Config {
+function buildConfig({ host, record, sim, language }: Options, ca: string): Config {
   const { identity, name, clusterId } = record
-  const token = ({ id, secret }: RunningSim['token']) => ({ id, secret: new Secret(secret) })
-  const tokens = { read: token(sim.readToken), act: token(sim.token), access: token(sim.accessToken) }
+
+  const toToken = ({ id, secret }: RunningSim['token']) => ({ id, secret: new Secret(secret) })
+  const tokens = { read: toToken(sim.readToken), act: toToken(sim.token), access: toToken(sim.accessToken) }
   const password = new Secret(sim.root.password)
+
   // Hosts that are in no cluster each answer for themselves, so the others are asked only once they have joined the first.
   const endpoints = sim.endpoints.slice(0, 1)
+
   return {
     ...defaults,
     clusters: [{ name: practiceCluster, endpoints, tokens, tls: { ca }, root: { password }, pollMs }],
@@ -141,7 +153,7 @@ function configOf({ host, record, sim, language }: Options, ca: string): Config 
     roles: [{ role: 'admin', who: [identity] }],
     approvals: { drill: 0, destroys: 0, endangers: 0, access: 0, soloMs: undefined },
     oncall: { ...defaults.oncall, tz: host.runtime.access.person(identity)?.tz ?? host.runtime.config.oncall.tz },
-    redis: { prefix: prefixOf(host, clusterId) },
+    redis: { prefix: studentPrefix(host, clusterId) },
   }
 }
 
@@ -178,9 +190,11 @@ async function endCards(
   for (const { id } of await incidents.list({ live: true, most: 500 })) {
     await incidents.act(id, { kind: 'resolve', by: identity, text }, {})
   }
+
   for (const { id, title } of await jobs.list({ live: true, most: 500 })) {
     const job = await runs.record(id)
     if (!job) continue
+
     const { card: key, target, language } = job
     await outbox.put({
       key,

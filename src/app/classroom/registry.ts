@@ -18,7 +18,10 @@ import { Seat } from './seat.ts'
 
 type NewStudent = Pick<StudentRecord, 'identity' | 'name' | 'chatLanguage' | 'personalPin'>
 
-/** Who may study and teach, and the seats of those who have begun. It has seats only between `open` and `close`. */
+/**
+ * Knows who may study and teach, and keeps the seats of a class. A seat is one student's record and simulated cluster. The seats
+ * are loaded by `open` and dropped by `close`.
+ */
 export class Registry implements Teaching {
   readonly size: number
   isOpen = false
@@ -36,6 +39,7 @@ export class Registry implements Teaching {
       { role: 'viewer', who: students },
       { role: 'admin', who: teachers },
     ] as const
+
     this.size = size
     this.#host = host
     this.#courseAccess = new Access(grants, config.people, membership)
@@ -69,9 +73,8 @@ export class Registry implements Teaching {
     [...this.#seats.values()].map(({ record }) => record).sort((a, b) => a.name.localeCompare(b.name))
 
   async isEnrolled(identity: Identity): Promise<boolean> {
-    return (
-      this.#seats.has(identity) || (await this.#host.runtime.queueRedis.sismember(this.#enrolledKey, identity)) === 1
-    )
+    if (this.#seats.has(identity)) return true
+    return (await this.#host.runtime.queueRedis.sismember(this.#enrolledKey, identity)) === 1
   }
 
   async isTeacher(identity: Identity): Promise<boolean> {
@@ -83,14 +86,17 @@ export class Registry implements Teaching {
   async mayStudy(identity: Identity): Promise<boolean> {
     const hasJoinedByPin = this.seatOf(identity)?.record.personalPin !== undefined
     if (hasJoinedByPin) return true
-    return holds(await this.#courseAccess.roleOf(identity, { channel: identity }), 'viewer') || this.isTeacher(identity)
+
+    const courseRole = await this.#courseAccess.roleOf(identity, { channel: identity })
+    return holds(courseRole, 'viewer') || this.isTeacher(identity)
   }
 
   /** The seat is taken before anything is awaited, so that students who join at the same moment cannot overfill the class. */
   async enroll(student: NewStudent): Promise<Seat | 'class-full'> {
-    const known = this.seatOf(student.identity)
-    if (known) return known
+    const existingSeat = this.seatOf(student.identity)
+    if (existingSeat) return existingSeat
     if (this.#seats.size >= this.size) return 'class-full'
+
     const record: StudentRecord = {
       ...student,
       progress: { results: {} },
@@ -99,6 +105,7 @@ export class Registry implements Teaching {
     }
     const seat = new Seat(this.#host, this.#files, record)
     this.#seats.set(record.identity, seat)
+
     await this.#files.saveRecord(record)
     await this.#host.runtime.queueRedis.sadd(this.#enrolledKey, record.identity)
     return seat
@@ -107,9 +114,11 @@ export class Registry implements Teaching {
   async remove(identity: Identity): Promise<void> {
     const seat = this.seatOf(identity)
     if (!seat) return
+
     const { outbox, queueRedis } = this.#host.runtime
     const language = languageOf(seat.record)
     await seat.delete()
+
     const card = {
       key: `removed-${seat.record.clusterId}`,
       target: conversationOf(identity),
@@ -117,6 +126,7 @@ export class Registry implements Teaching {
       student: identity,
     }
     await outbox.put({ ...card, message: notice('removed', language), order: CardStage.final })
+
     this.#seats.delete(identity)
     await queueRedis.srem(this.#enrolledKey, identity)
   }

@@ -1,3 +1,4 @@
+/** Starts the simulated cluster of a student, and carries out what lessons do to its hardware. */
 import type {
   ApiCall,
   HardwareChange,
@@ -42,10 +43,12 @@ function bootFromUsb({ hardware }: SimNode): void {
 async function callAsRoot(cluster: SimCluster, { method, path, params }: ApiCall): Promise<void> {
   const api = { sim: cluster, schema: loadSchema(cluster.pve.version), routes: allRoutes() }
   const node = requireNode(cluster, /^\/nodes\/([^/]+)/.exec(path)?.[1] ?? 'pve1')
-  const texts = Object.fromEntries(Object.entries(params).map(([name, value]) => [name, String(value)]))
+
+  const formParams = Object.fromEntries(Object.entries(params).map(([name, value]) => [name, String(value)]))
   const call = { method, path, credentials: {} }
-  const { data } = await dispatch(api, node, call, { userid: 'root@pam' }, { params: texts, encoding: 'form' })
+  const { data } = await dispatch(api, node, call, { userid: 'root@pam' }, { params: formParams, encoding: 'form' })
   await settle(cluster)
+
   const task = node.tasks.find(({ upid }) => upid === data)
   if (task && hasFailed(task)) throw new Error(`${method} ${path}: ${task.exitstatus}`)
 }
@@ -66,6 +69,7 @@ export function switchesOf({ name, power, network, hardware: { pulledDisks = [] 
 /** At most one disk of a node is out, and one in use is chosen first. The first disk holds the system and stays. */
 function pullDataDisk(cluster: SimCluster, node: SimNode): void {
   if (switchesOf(node).hasPulledDisk) return
+
   const dataDisks = node.hardware.disks.slice(1)
   const disk = dataDisks.find(({ used }) => used !== '') ?? dataDisks[0]!
   pullDisk(cluster, node, disk.devpath)

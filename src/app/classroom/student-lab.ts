@@ -39,6 +39,7 @@ export class StudentLab {
     const lab = new StudentLab(host, files, record)
     lab.#sim = await lab.#loadCluster()
     lab.#clusterId = record.clusterId
+
     try {
       await lab.#startInstallation()
     } catch (error) {
@@ -88,7 +89,10 @@ export class StudentLab {
   async handle(chatLanguage: Language, work: (services: DispatchServices) => Promise<void>): Promise<void> {
     if (chatLanguage !== this.#record.chatLanguage) await this.#update({ chatLanguage })
     await work(this.services)
-    if (this.isReplaced || this.#installation.language === this.#language) return
+
+    const hasLanguageChanged = this.#installation.language !== this.#language
+    if (this.isReplaced || !hasLanguageChanged) return
+
     // A worker reads the language of incidents when it starts. Its jobs go on afterwards.
     await this.#installation.stopWorker()
     await this.#installation.close()
@@ -149,13 +153,17 @@ export class StudentLab {
     } catch (error) {
       const { code, syscall, message } = error as NodeJS.ErrnoException
       if (code === 'ENOENT') return startSimulation(startingState)
+
       // A machine that is out of ports or open files says nothing about the saved cluster.
       if (syscall) throw error
       this.#host.runtime.log.warn({ clusterId, error: message }, 'a saved practice cluster cannot be read')
     }
+
+    // The saved cluster is damaged, so the student is told and gets a new one.
     const language = this.#language
     const message = notice('cluster-lost', language)
     await this.#outbox.put({ key: `lost-${clusterId}`, target: identity, language, message, order: CardStage.final })
+
     await this.#update({ clusterId: newClusterId() })
     await deleteInstallation(this.#host, clusterId)
     return startSimulation(startingState)

@@ -1,3 +1,4 @@
+/** `quorum register` prints the link that creates the Slack app or adds the Discord bot, and registers Discord's commands. */
 import { Argument, type Command } from 'commander'
 import { newAppLink, manifest as slackManifest } from '../../chat/slack/manifest.ts'
 import { type Config, ConfigFaults, loadConfig } from '../../config.ts'
@@ -20,10 +21,11 @@ export function configure(command: Command): void {
       if (platform === 'slack') {
         // Scripts read the manifest from a pipe, while a person at a terminal needs the link.
         const wantsLink = link || (process.stdout.isTTY && !manifest)
-        return wantsLink ? printSlackLink(words[language]) : printSlackManifest()
+        return wantsLink ? printSlackLink(texts[language]) : printSlackManifest()
       }
-      const isRegistered = await registerDiscord(words[language], { isOptional: platform === undefined })
-      if (!isRegistered) process.exitCode = 1
+
+      const hasSucceeded = await registerDiscord(texts[language], { isOptional: platform === undefined })
+      if (!hasSucceeded) process.exitCode = 1
     })
 }
 
@@ -50,7 +52,7 @@ For an app that exists already: quorum register slack --manifest, and paste it u
   everywhere: '* (all)',
 }
 
-const words: Bilingual<typeof en> = {
+const texts: Bilingual<typeof en> = {
   en,
   es: {
     slackNext: `Abre este enlace, elige el workspace y presiona «Create». Luego, en la app nueva:
@@ -70,7 +72,7 @@ Para una app que ya existe: quorum register slack --manifest, y pégalo en App M
   },
 }
 
-type Words = typeof en
+type Texts = typeof en
 
 /** The names of Slack's pages are not translated. */
 const createAppToken = 'Basic Information → App-Level Tokens → Generate → connections:write → SLACK_APP_TOKEN (xapp-…)'
@@ -78,7 +80,7 @@ const copySigningSecret = 'Basic Information → App Credentials → Signing Sec
 
 /** Works without a configuration: the app must exist before there are tokens to configure. */
 function readSlackDelivery(): { publicUrl: string | undefined; socketMode: boolean } {
-  const config = readConfig()
+  const config = tryLoadConfig()
   const { signingSecret, appToken } = config?.chat.slack ?? {}
   return { publicUrl: config?.http.publicUrl, socketMode: signingSecret === undefined || appToken !== undefined }
 }
@@ -87,14 +89,13 @@ function printSlackManifest(): void {
   console.log(JSON.stringify(slackManifest(readSlackDelivery()), null, 2))
 }
 
-function printSlackLink(say: Words): void {
+function printSlackLink(say: Texts): void {
   const delivery = readSlackDelivery()
   console.log(newAppLink(slackManifest(delivery)))
   console.error(fill(say.slackNext, { first: delivery.socketMode ? createAppToken : copySigningSecret }))
 }
 
-/** Undefined if the configuration is missing or has faults. */
-function readConfig(): Config | undefined {
+function tryLoadConfig(): Config | undefined {
   try {
     return loadConfig({ role: 'tool' })
   } catch (error) {
@@ -104,34 +105,39 @@ function readConfig(): Config | undefined {
 }
 
 /**
- * Prints the link that adds the bot to a server, and updates the registered commands. Returns false if Discord refuses.
- * `isOptional`: a missing token is no error, because a release phase runs this on every deployment.
+ * Prints the link that adds the bot to a server, and updates the registered commands. Returns whether that has succeeded.
+ * With `isOptional` a missing token is no error, because a release phase runs this on every deployment.
  */
-async function registerDiscord(say: Words, { isOptional }: { isOptional: boolean }): Promise<boolean> {
+async function registerDiscord(say: Texts, { isOptional }: { isOptional: boolean }): Promise<boolean> {
   const { chat, clusters } = loadConfig({ role: 'tool' })
   const { token, guilds = [], apiUrl } = chat.discord ?? {}
   if (!token) {
     if (!isOptional) console.error(say.noToken)
     return isOptional
   }
+
   const { inviteLink, joinedServers } = await import('../../chat/discord/permissions.ts')
-  let joined: string[]
+  let joinedIds: string[]
   try {
     console.log(await inviteLink({ token, apiUrl }))
-    joined = await joinedServers({ token, apiUrl })
+    joinedIds = await joinedServers({ token, apiUrl })
   } catch (error) {
     console.error(fill(say.refused, { why: (error as Error).message }))
     return false
   }
+
   console.error(say.discordNext)
-  const absent = guilds.filter((id) => !joined.includes(id))
-  if (absent.length > 0) console.error(fill(say.absent, { places: absent.join(', ') }))
-  const present = guilds.filter((id) => joined.includes(id))
+
+  const absentIds = guilds.filter((id) => !joinedIds.includes(id))
+  if (absentIds.length > 0) console.error(fill(say.absent, { places: absentIds.join(', ') }))
+
+  const presentIds = guilds.filter((id) => joinedIds.includes(id))
   // An empty list would register the commands in every server.
-  if (guilds.length > 0 && present.length === 0) return true
+  if (guilds.length > 0 && presentIds.length === 0) return true
+
   return registerCommands(say, {
     token,
-    guilds: present,
+    guilds: presentIds,
     apiUrl,
     clusters: clusters.map(({ name }) => name),
   })
@@ -142,17 +148,19 @@ type DiscordAccess = Omit<
   'catalogue' | 'log'
 >
 
-async function registerCommands(say: Words, access: DiscordAccess): Promise<boolean> {
+async function registerCommands(say: Texts, access: DiscordAccess): Promise<boolean> {
   const { registerDiscord: register } = await import('../../chat/discord/discord.ts')
   const { loadCatalogue } = await import('../runtime.ts')
-  const nameOf = (id = 'everywhere') => (id === 'everywhere' ? say.everywhere : id)
+
+  const describeServer = (id = 'everywhere') => (id === 'everywhere' ? say.everywhere : id)
   const log = {
     info: () => {},
     error: ({ server, error }: { server?: string; error?: string }) =>
-      console.error(fill(say.failed, { place: nameOf(server), why: error })),
+      console.error(fill(say.failed, { place: describeServer(server), why: error })),
   }
+
   const { changed, failed } = await register({ ...access, catalogue: await loadCatalogue(), log })
-  if (changed.length > 0) console.error(fill(say.registered, { places: changed.map(nameOf).join(', ') }))
+  if (changed.length > 0) console.error(fill(say.registered, { places: changed.map(describeServer).join(', ') }))
   else if (failed.length === 0) console.error(say.unchanged)
   return failed.length === 0
 }

@@ -1,3 +1,4 @@
+/** `quorum start` runs the bot and a worker, and a private Redis unless REDIS_URL names one. */
 import type { Command } from 'commander'
 import { hasRedisUrl, loadConfig, readDataDir, setRedisUrl } from '../../config.ts'
 import { fill, type Language } from '../../core/language.ts'
@@ -27,17 +28,21 @@ export function configure(command: Command): void {
 /** Bot and worker share one process, which halves the memory. They still talk to each other only through Redis. */
 async function start({ root, language }: { root: boolean; language: Language }): Promise<void> {
   const workerRole = root ? 'root-worker' : 'worker'
+
   // A fault in the configuration is reported before a data folder is created for it.
   for (const role of ['bot', workerRole] as const) loadConfig({ role })
+
   const [stopRedis, { startBot }, { startWorker }] = await Promise.all([
     provideRedis(),
     import('../bot.ts'),
     import('../worker.ts'),
   ])
+
   const [bot, worker] = await Promise.all([
     startBot(loadSettings('bot')),
     startWorker({ ...loadSettings(workerRole), root }),
   ])
+
   runUntilSignal({
     async close(): Promise<void> {
       await worker.close()
@@ -45,13 +50,15 @@ async function start({ root, language }: { root: boolean; language: Language }):
       await stopRedis()
     },
   })
+
   if (bot.web) console.log(fill(texts[language].web, { url: bot.web }))
   console.log(fill(texts[language].ready, { dataDir: readDataDir() }))
 }
 
-/** Returns what stops the server. The one at REDIS_URL is not Quorum's to stop. */
+/** Returns a function that stops the private server. A server at REDIS_URL is left running. */
 async function provideRedis(): Promise<() => Promise<void>> {
   if (hasRedisUrl()) return async () => {}
+
   const redis = await superviseRedis(readDataDir(), console.error)
   setRedisUrl(redis.url)
   return redis.stop
