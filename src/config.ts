@@ -1,3 +1,4 @@
+/** The entry to config/: reads quorum.yaml, the environment and the key, and reports all their faults at once. */
 import { dirname, relative, resolve } from 'node:path'
 import type { Config } from './config/assemble.ts'
 import { assemble } from './config/assemble.ts'
@@ -33,13 +34,18 @@ export interface LoadOptions {
  */
 export function loadConfig({ role, env = process.env, path }: LoadOptions): Config {
   const { environment, faults } = examineEnvironment(env)
-  const given = path ?? environment.configPath ?? (role === 'lab' ? undefined : 'quorum.yaml')
-  const file = given === undefined ? undefined : resolve(given)
-  const text = file === undefined ? tokensFromEnvironment : textOf(file, faults)
-  const examined = text === undefined ? { faults: [] } : examine(text, role, env, dirname(file ?? resolve('.', 'lab')))
-  faults.push(...examined.faults)
-  if (faults.length > 0 || !('contents' in examined)) throw new ConfigFaults(faults, shownPath(file))
-  return assemble(examined.contents, { file, role, port: environment.port })
+
+  const defaultPath = role === 'lab' ? undefined : 'quorum.yaml'
+  const chosenPath = path ?? environment.configPath ?? defaultPath
+  const file = chosenPath === undefined ? undefined : resolve(chosenPath)
+
+  const text = file === undefined ? tokensFromEnvironment : readConfigFile(file, faults)
+  const parsed =
+    text === undefined ? { faults: [] } : parseConfig(text, role, env, dirname(file ?? resolve('.', 'lab')))
+  faults.push(...parsed.faults)
+
+  if (faults.length > 0 || !('contents' in parsed)) throw new ConfigFaults(faults, shownPath(file))
+  return assemble(parsed.contents, { file, role, port: environment.port })
 }
 
 /** The configuration of a lab without a file: it connects to the chats whose tokens are set. */
@@ -49,48 +55,53 @@ chat:
   discord: { token: \${DISCORD_TOKEN} }
 `
 
-const largestConfigBytes = 1024 * 1024
+const maxConfigBytes = 1024 * 1024
 
-const hintsOfFile = {
+const hintsByFileProblem = {
   'too-large': 'Check that this is the right file; QUORUM_CONFIG names another.',
   'not-text': 'Save it as plain text in UTF-8.',
   unreadable:
     'Run quorum setup, copy examples/quorum.yaml to ./quorum.yaml, or set QUORUM_CONFIG to the path of yours.',
 }
 
-function textOf(file: string, faults: Fault[]): string | undefined {
-  const read = readTextFile(file, largestConfigBytes)
+function readConfigFile(file: string, faults: Fault[]): string | undefined {
+  const read = readTextFile(file, maxConfigBytes)
   if ('text' in read) return read.text
-  faults.push(outside(file, describeFileProblem(read, largestConfigBytes), hintsOfFile[read.cause]))
+
+  faults.push(outside(file, describeFileProblem(read, maxConfigBytes), hintsByFileProblem[read.cause]))
   return undefined
 }
 
-function examine(text: string, role: ProcessRole, env: Env, folder: string) {
+function parseConfig(text: string, role: ProcessRole, env: Env, folder: string) {
   const { source, faults } = readSource(text)
   if (!source) return { faults }
+
   const { data, findings } = fillReferences(source.data ?? {}, { env, folder, role })
-  const unfilled = new Set(findings.map(({ path }) => pathText(path)))
+  const unfilledPaths = new Set(findings.map(({ path }) => pathText(path)))
+
   const result = fileSchema(role, folder).safeParse(data, { reportInput: true })
   const issues = (result.error?.issues ?? []).flatMap((issue) => faultsOf(issue, source))
-  const crossed = [...findings, ...crossChecks(data, source.data, role)].map((finding) => placed(finding, source))
+  const crossFaults = [...findings, ...crossChecks(data, source.data, role)].map((finding) => toFault(finding, source))
+
   // If a reference could not be replaced, the schema's complaint about the value is left out.
-  const own = [...crossed, ...issues.filter(({ path }) => !unfilled.has(path))]
-  if (!result.success || faults.length + own.length > 0) return { faults: [...faults, ...own] }
+  const valueFaults = [...crossFaults, ...issues.filter(({ path }) => !unfilledPaths.has(path))]
+  if (!result.success || faults.length + valueFaults.length > 0) return { faults: [...faults, ...valueFaults] }
   return { faults, contents: result.data }
 }
 
-const placed = ({ path, says, hint }: Finding, source: Source): Fault => ({
+const toFault = ({ path, says, hint }: Finding, source: Source): Fault => ({
   ...source.at(path),
   path: pathText(path),
   says,
   hint,
 })
 
-/** Relative if the file is below the working folder, so that editors can open it. */
+/** A file below the working folder is shown by its relative path, so that editors can open it. */
 function shownPath(file: string | undefined): string {
   if (file === undefined) return 'environment'
-  const short = relative('.', file)
-  return short.startsWith('..') ? file : short
+
+  const relativePath = relative('.', file)
+  return relativePath.startsWith('..') ? file : relativePath
 }
 
 /** @throws ConfigFaults */

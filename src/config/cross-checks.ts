@@ -1,3 +1,4 @@
+/** Checks of quorum.yaml that concern several values at once, which the schema of a single value cannot make. */
 import { closestMatches } from '../core/parsing/closest-matches.ts'
 import { parseDurationMs } from '../core/parsing/values/duration.ts'
 import { hostAndPort, hostOf, isLinkLocal, isLoopback } from './address.ts'
@@ -17,10 +18,10 @@ class Place {
     this.path = path
   }
 
-  /** The value of a key; undefined where the file does not have it. */
+  /** Goes to the value of a key, which the file need not have. */
   at(key: string): Place {
-    const own = isMap(this.value) && Object.hasOwn(this.value, key) ? this.value[key] : undefined
-    return new Place(own, [...this.path, key])
+    const child = isMap(this.value) && Object.hasOwn(this.value, key) ? this.value[key] : undefined
+    return new Place(child, [...this.path, key])
   }
 
   /** Every value at `clusters.*.name`, where `*` is each item of a list or each entry of a map. */
@@ -56,32 +57,34 @@ class Place {
  */
 export function crossChecks(data: unknown, written: unknown, role: ProcessRole): Finding[] {
   const file = new Place(data)
-  const whole = new Place(written)
+  const withAllSecrets = new Place(written)
+
   return [
-    ...duplicates(file),
-    ...unknownNames(file, role),
-    ...clusterTokens(whole),
-    ...webSignIn(file),
-    ...slackTokens(file, role),
-    ...oncallPolicy(file),
-    ...powerSources(whole),
-    ...probes(file, role),
-    ...installations(whole),
+    ...checkDuplicates(file),
+    ...checkNames(file, role),
+    ...checkClusterTokens(withAllSecrets),
+    ...checkWebSignIn(file),
+    ...checkSlackTokens(file, role),
+    ...checkOncallPolicy(file),
+    ...checkPowerSources(withAllSecrets),
+    ...checkProbes(file, role),
+    ...checkInstallations(withAllSecrets),
   ]
 }
 
-function* duplicates(file: Place): Iterable<Finding> {
-  yield* repeated(file.all('clusters.*.name'), 'is the name of another cluster too')
-  yield* repeated(file.all('clusters.*.endpoints.*'), 'is listed already')
-  yield* repeated(file.all('hosts.*.name'), 'is the name of another host too')
-  yield* repeated(file.all('people.*.name'), 'is the name of another person too')
-  yield* repeated(file.all('people.*.ids.*'), 'is listed already, and belongs to one person')
+function* checkDuplicates(file: Place): Iterable<Finding> {
+  yield* findRepeated(file.all('clusters.*.name'), 'is the name of another cluster too')
+  yield* findRepeated(file.all('clusters.*.endpoints.*'), 'is listed already')
+  yield* findRepeated(file.all('hosts.*.name'), 'is the name of another host too')
+  yield* findRepeated(file.all('people.*.name'), 'is the name of another person too')
+  yield* findRepeated(file.all('people.*.ids.*'), 'is listed already, and belongs to one person')
+
   const listeners = ['chat.web', 'http', 'http.monitoring', 'http.install'].flatMap((at) => file.all(`${at}.listen`))
-  const fixed = listeners.filter(({ text }) => !text?.endsWith(':0'))
-  yield* repeated(fixed, 'is taken by another listener of this file')
+  const withFixedPort = listeners.filter(({ text }) => !text?.endsWith(':0'))
+  yield* findRepeated(withFixedPort, 'is taken by another listener of this file')
 }
 
-function* repeated(places: Place[], says: string): Iterable<Finding> {
+function* findRepeated(places: Place[], says: string): Iterable<Finding> {
   const known = new Set<string>()
   for (const place of places) {
     const text = place.text?.toLowerCase().replace(/\/$/, '')
@@ -91,31 +94,34 @@ function* repeated(places: Place[], says: string): Iterable<Finding> {
   }
 }
 
-function* unknownNames(file: Place, role: ProcessRole): Iterable<Finding> {
+function* checkNames(file: Place, role: ProcessRole): Iterable<Finding> {
   const clusters = [...file.all('channels.*.cluster'), ...file.all('roles.*.clusters.*')]
   // The lab brings clusters of its own.
-  if (role !== 'lab') yield* unlisted(clusters, 'cluster', file.all('clusters.*.name'), 'clusters')
-  const holders = ['roles.*.who.*', 'classroom.students.*', 'classroom.teachers.*']
+  if (role !== 'lab') yield* findUnlisted(clusters, 'cluster', file.all('clusters.*.name'), 'clusters')
+
+  const roleHolders = ['roles.*.who.*', 'classroom.students.*', 'classroom.teachers.*']
     .flatMap((path) => file.all(path))
     .filter(({ text }) => !text?.includes(':'))
-  const people = [...holders, ...file.all('oncall.rotation.everyone.*')]
-  yield* unlisted(people, 'person', file.all('people.*.name'), 'people')
+  const people = [...roleHolders, ...file.all('oncall.rotation.everyone.*')]
+  yield* findUnlisted(people, 'person', file.all('people.*.name'), 'people')
 }
 
-function* unlisted(names: Place[], kind: string, listed: Place[], section: string): Iterable<Finding> {
+function* findUnlisted(names: Place[], kind: string, listed: Place[], section: string): Iterable<Finding> {
   const known = listed.flatMap(({ text }) => text ?? [])
   for (const name of names) {
     if (name.text === undefined || known.includes(name.text)) continue
-    const [meant] = closestMatches(name.text, known, 1)
-    const has = known.length > 0 ? `${section} has ${known.join(', ')}.` : `${section} has nobody yet.`
-    const hint = meant ? `Did you mean ${meant}?` : `Add it; ${has}`
+
+    const [similarName] = closestMatches(name.text, known, 1)
+    const contents = known.length > 0 ? `${section} has ${known.join(', ')}.` : `${section} has nobody yet.`
+    const hint = similarName ? `Did you mean ${similarName}?` : `Add it; ${contents}`
     yield name.finding(`names a ${kind} that ${section} does not have`, hint)
   }
 }
 
-function* clusterTokens(written: Place): Iterable<Finding> {
+function* checkClusterTokens(written: Place): Iterable<Finding> {
   for (const cluster of written.all('clusters.*')) {
     if (!isMap(cluster.value)) continue
+
     const [token, tokens] = [cluster.at('token'), cluster.at('tokens')]
     if (token.isGiven && tokens.isGiven) {
       yield token.finding('stands beside tokens', 'Keep token for everything, or tokens: { read, act, access }.')
@@ -127,28 +133,33 @@ function* clusterTokens(written: Place): Iterable<Finding> {
   }
 }
 
-function* webSignIn(file: Place): Iterable<Finding> {
+function* checkWebSignIn(file: Place): Iterable<Finding> {
   const web = file.at('chat').at('web')
   const host = hostAndPort(web.at('listen').text ?? '127.0.0.1:8484')?.host
   if (web.at('signIn').text !== 'none' || host === undefined || isLoopback(host)) return
+
   const says = 'is none on an address that other machines reach: anyone could be anyone there'
   yield web.at('signIn').finding(says, 'Write signIn: link, or listen on 127.0.0.1.')
 }
 
-function* slackTokens(file: Place, role: ProcessRole): Iterable<Finding> {
+function* checkSlackTokens(file: Place, role: ProcessRole): Iterable<Finding> {
   const slack = file.at('chat').at('slack')
   const [app, bot] = [slack.at('appToken'), slack.at('botToken')]
   if (bot.text?.startsWith('xapp-')) yield bot.finding('is an app-level token', 'The bot token begins with xoxb-.')
   if (app.text?.startsWith('xoxb-')) yield app.finding('is a bot token', 'The app-level token begins with xapp-.')
-  if (role === 'tool' || !bot.isGiven || app.isGiven || slack.at('signingSecret').isGiven) return
+
+  const isReachable = app.isGiven || slack.at('signingSecret').isGiven
+  if (role === 'tool' || !bot.isGiven || isReachable) return
+
   yield slack.finding(
     'has a bot token, and no way for Slack to reach the bot',
     'Add appToken (Socket Mode, needs no public address) or signingSecret (HTTP at /slack/events).',
   )
 }
 
-function* oncallPolicy(file: Place): Iterable<Finding> {
+function* checkOncallPolicy(file: Place): Iterable<Finding> {
   const oncall = file.at('oncall')
+
   for (const notified of oncall.all('policy.*.*.notify.*')) {
     if (notified.text === 'pager' && !oncall.at('pager').isGiven) {
       yield notified.finding('names the pager, and there is none', 'Add oncall.pager: { url: …, key: … }.')
@@ -158,6 +169,7 @@ function* oncallPolicy(file: Place): Iterable<Finding> {
       yield notified.finding('names the person on call, and there is no rotation', hint)
     }
   }
+
   for (const steps of oncall.all('policy.*')) {
     let latestMs = 0
     for (const after of steps.all('*.after')) {
@@ -169,12 +181,15 @@ function* oncallPolicy(file: Place): Iterable<Finding> {
   }
 }
 
-function* powerSources(written: Place): Iterable<Finding> {
+function* checkPowerSources(written: Place): Iterable<Finding> {
   for (const node of written.all('power.*')) {
     if (node.at('redfish').isGiven && node.at('webhook').isGiven) {
       yield node.finding('has both redfish and webhook', 'Keep the one that switches this node.')
     }
-    if (!isMap(node.value) || ['mac', 'webhook', 'redfish'].some((key) => node.at(key).isGiven)) continue
+
+    const hasPowerSource = ['mac', 'webhook', 'redfish'].some((key) => node.at(key).isGiven)
+    if (!isMap(node.value) || hasPowerSource) continue
+
     yield node.finding(
       'has neither mac nor webhook nor redfish',
       'Add mac: … for Wake-on-LAN, redfish: … for a BMC, or webhook: … that switches it on.',
@@ -182,19 +197,23 @@ function* powerSources(written: Place): Iterable<Finding> {
   }
 }
 
-function* probes(file: Place, role: ProcessRole): Iterable<Finding> {
+function* checkProbes(file: Place, role: ProcessRole): Iterable<Finding> {
   for (const probe of file.all('probes.*')) {
     if (!/^(?:vm|ct):[1-9]\d{2,8}$/.test(String(probe.path.at(-1)))) {
       yield probe.finding('is not the name of a guest', 'Write "vm:NUMBER" or "ct:NUMBER", in quotes.')
     }
+
     const [tcp, http] = [probe.at('tcp'), probe.at('http')]
     if (isMap(probe.value) && tcp.isGiven === http.isGiven) {
       yield probe.finding('needs either tcp or http', 'Write { tcp: ADDRESS:PORT } or { http: URL }.')
     }
+
     const url = URL.canParse(http.text ?? '') ? new URL(http.text ?? '') : undefined
     const hosts = [[tcp, hostAndPort(tcp.text ?? '')?.host] as const, [http, url && hostOf(url)] as const]
     for (const [place, host] of hosts) {
-      if (role === 'lab' || host === undefined || !(isLoopback(host) || isLinkLocal(host))) continue
+      const isLocal = host !== undefined && (isLoopback(host) || isLinkLocal(host))
+      if (role === 'lab' || !isLocal) continue
+
       const hint = "Write the guest's own address."
       yield place.finding("is an address of Quorum's own machine or link, not of a guest", hint)
     }
@@ -202,26 +221,32 @@ function* probes(file: Place, role: ProcessRole): Iterable<Finding> {
 }
 
 /** An unattended installation erases a disk, so its machine, disk and network must be given completely. */
-function* installations(written: Place): Iterable<Finding> {
+function* checkInstallations(written: Place): Iterable<Finding> {
   const hosts = written.all('hosts.*').filter((host) => host.at('install').isGiven)
   for (const host of hosts) {
     const install = host.at('install')
     if (!isMap(install.value)) continue
+
     if (!host.at('mac').isGiven) {
       yield install.finding('needs mac beside it', 'Add mac: … of the card with its address.')
     }
+
     const disk = install.at('disk')
     if (isMap(disk.value) && disk.at('serial').isGiven === disk.at('wwn').isGiven) {
       yield disk.finding('needs either serial or wwn', 'Write { serial: … } or { wwn: "0x…" }.')
     }
+
     const given = ['cidr', 'gateway', 'dns'].filter((name) => install.at(name).isGiven)
     if (given.length === 1 || given.length === 2) {
       yield install.finding('needs cidr, gateway and dns together', 'Give all three, or none for DHCP.')
     }
   }
+
   const http = written.at('http')
   const host = hostAndPort(http.at('install').at('listen').text ?? '')?.host
-  if (hosts.length === 0 || host === undefined || isLoopback(host) || http.at('tls').isGiven) return
+  const servesOtherMachines = hosts.length > 0 && host !== undefined && !isLoopback(host)
+  if (!servesOtherMachines || http.at('tls').isGiven) return
+
   const hint = 'Add tls: { cert: …, key: … } under http: the medium pins that certificate.'
   yield http.at('install').finding('needs http.tls', hint)
 }

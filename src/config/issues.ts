@@ -10,16 +10,18 @@ type Issue = z.core.$ZodIssue
 /** Translates an issue of zod (see kinds.ts) to faults. One issue can name several unknown keys. */
 export function faultsOf(issue: Issue, source: Source): Fault[] {
   const path = issue.path as Path
-  if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => unknownKey(key, path, issue.message, source))
-  return [{ ...source.at(path), path: pathText(path), ...problemOf(issue, path, source) }]
+  if (issue.code === 'unrecognized_keys')
+    return issue.keys.map((key) => describeUnknownKey(key, path, issue.message, source))
+  return [{ ...source.at(path), path: pathText(path), ...describeIssue(issue, path, source) }]
 }
 
-function problemOf(issue: Issue, path: Path, source: Source): Problem {
+function describeIssue(issue: Issue, path: Path, source: Source): Problem {
   if (issue.code === 'custom') {
     const { hint, showValue } = issue.params as IssueParams
     return { says: issue.message + (showValue ? shownValue(path, source) : ''), hint }
   }
   if (issue.code === 'too_small') return { says: 'needs at least one entry', hint: issue.message }
+
   const expected = issue.code === 'invalid_type' ? issue.expected : ''
   if (expected === 'array')
     return { says: missingOr(issue, 'must be a list: [ … ], or lines that begin with "- "'), hint: issue.message }
@@ -32,21 +34,23 @@ function problemOf(issue: Issue, path: Path, source: Source): Problem {
 
 const missingOr = (issue: Issue, says: string): string => (issue.input === undefined ? 'is missing' : says)
 
-function unknownKey(key: string, path: Path, known: string, source: Source): Fault {
+function describeUnknownKey(key: string, path: Path, known: string, source: Source): Fault {
   const keys = known.split(' ')
-  const [meant] = closestMatches(key, keys, 1)
-  const own = [...path, key]
+  const [similarKey] = closestMatches(key, keys, 1)
+  const keyPath = [...path, key]
   return {
-    ...source.atKey(own),
-    path: pathText(own),
+    ...source.atKey(keyPath),
+    path: pathText(keyPath),
     says: 'is not a key that exists here',
-    hint: meant ? `Did you mean ${meant}?` : `The keys here are ${keys.join(', ')}.`,
+    hint: similarKey ? `Did you mean ${similarKey}?` : `The keys here are ${keys.join(', ')}.`,
   }
 }
 
 /** The value as written, for the end of a sentence. Empty if it can be a secret. */
 function shownValue(path: Path, source: Source): string {
   const written = source.written(path)
-  const hidden = written === undefined || written.includes('${') || written.includes('@') || secretPlace(path)
-  return hidden ? '' : `, not ${JSON.stringify(written.slice(0, 80))}`
+  if (written === undefined) return ''
+
+  const mayBeSecret = written.includes('${') || written.includes('@') || secretPlace(path)
+  return mayBeSecret ? '' : `, not ${JSON.stringify(written.slice(0, 80))}`
 }

@@ -1,3 +1,4 @@
+/** The kinds of value in quorum.yaml that name something outside: addresses, URLs, files and certificates. */
 import { accessSync, constants, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { hostAndPort, hostOf, isLoopback } from './address.ts'
@@ -15,8 +16,9 @@ export const tcpAddress = leaf('an address and a port', 'Write ADDRESS:PORT, for
   return address?.port === 0 ? undefined : address
 })
 
-function parsed(text: string): URL {
+function parseUrl(text: string): URL {
   if (!/^https?:\/\//i.test(text) || !URL.canParse(text)) wrong('must be a URL that begins with https://')
+
   const url = new URL(text)
   if (url.username !== '' || url.password !== '') {
     wrong('holds a user name or password', 'Take them out of the URL: it is shown in logs and messages.')
@@ -26,61 +28,65 @@ function parsed(text: string): URL {
 
 /** A Proxmox node, as `https://host:port`; 8006 where no port is written. */
 export const endpoint = leaf('an address of a node', 'Write https://ADDRESS:8006.', (text) => {
-  const url = parsed(text.includes('//') ? text.trim() : `https://${text.trim()}`)
+  const url = parseUrl(text.includes('//') ? text.trim() : `https://${text.trim()}`)
   if (url.protocol !== 'https:') {
     wrong(
       'is not https: Proxmox answers its API only over TLS, and over http the token would travel in clear',
       'Write https://; a self-signed certificate is trusted by tls.fingerprints or tls.ca.',
     )
   }
+
   // The web interface keeps its state after a #, and other programs take the address with the path of the API.
   if (!/^\/(?:api2\/json\/?)?$/.test(url.pathname) || url.search !== '') {
     wrong('has something after the port', 'Write https://ADDRESS:8006 alone; the path /api2/json is added.')
   }
+
   // The URL parser drops 443, the default port of https.
   const port = url.port || (/^[^#]*:443(?:[/#]|$)/.test(text) ? '443' : '8006')
   return `https://${url.hostname}:${port}`
 })
 
 /** A URL that may be shown. */
-export const url = leaf('a URL', 'Write the whole address: https://…', (text) => parsed(text).href)
+export const url = leaf('a URL', 'Write the whole address: https://…', (text) => parseUrl(text).href)
 
 /** The URL of a device that takes a login, and therefore only over TLS. */
 export const httpsUrl = leaf('a URL with https', 'Write the whole address: https://…', (text) => {
-  const found = parsed(text)
-  return found.protocol === 'https:' ? found.href : undefined
+  const parsedUrl = parseUrl(text)
+  return parsedUrl.protocol === 'https:' ? parsedUrl.href : undefined
 })
 
 /** A URL to which secrets are sent: https, or http on this machine. */
-export const safeUrl = leaf('a URL', 'Write the whole address: https://…', (text) => safe(text).href)
+export const safeUrl = leaf('a URL', 'Write the whole address: https://…', (text) => parseSafeUrl(text).href)
 
-function safe(text: string): URL {
-  const found = parsed(text)
-  if (found.protocol !== 'https:' && !isLoopback(hostOf(found))) {
+function parseSafeUrl(text: string): URL {
+  const parsedUrl = parseUrl(text)
+  if (parsedUrl.protocol !== 'https:' && !isLoopback(hostOf(parsedUrl))) {
     wrong('is http to another machine, and secrets go there', 'Write https://; http is taken for 127.0.0.1 only.')
   }
-  return found
+  return parsedUrl
 }
 
 /** The address at which people reach the bot, without a slash at the end. */
 export const publicUrl = leaf('a URL', 'Write https://NAME, as people open it.', (text) => {
-  const found = safe(text)
-  if (found.search !== '' || found.hash !== '') wrong('has a ? or # part', 'Write https://NAME alone, or with a path.')
-  return found.href.replace(/\/+$/, '')
+  const parsedUrl = parseSafeUrl(text)
+  if (parsedUrl.search !== '' || parsedUrl.hash !== '')
+    wrong('has a ? or # part', 'Write https://NAME alone, or with a path.')
+  return parsedUrl.href.replace(/\/+$/, '')
 })
 
 /** The base of a chat platform's API. Its library adds paths after `ending`. */
 export const apiUrl = (ending: '/api/' | '/api') =>
   leaf('a URL', `Write https://NAME${ending}.`, (text) => {
-    const base = safe(text).href.replace(/\/+$/, '')
+    const base = parseSafeUrl(text).href.replace(/\/+$/, '')
     if (!base.endsWith('/api')) wrong(`does not end in ${ending}`)
     return ending === '/api/' ? `${base}/` : base
   })
 
-/** A file as an absolute path. `mustBeReadable`: only in the process that reads it. */
-export const file = (folder: string, mustBeReadable: boolean) =>
+/** A file as an absolute path. Only the process that reads it requires that it is readable. */
+export const file = (folder: string, { mustBeReadable }: { mustBeReadable: boolean }) =>
   leaf('the path of a file', `Write a path; a relative one starts at ${folder}.`, (text) => {
     if (text === '') return undefined
+
     const path = resolve(folder, text)
     if (mustBeReadable) requireReadable(path)
     return path
@@ -112,15 +118,16 @@ export const fingerprint = leaf(
       .replace(/^(?:sha-?(?:256|1))? ?(?:fingerprint)? ?[=:]?/i, '')
       .replace(/[\s:-]/g, '')
       .toUpperCase()
+
     if (/^[\dA-F]{40}$/.test(hex)) wrong('is a SHA-1 fingerprint, which can be forged')
-    return /^[\dA-F]{64}$/.test(hex) ? pairs(hex) : undefined
+    return /^[\dA-F]{64}$/.test(hex) ? joinBytesWithColons(hex) : undefined
   },
 )
 
 /** A MAC address in lower case with colons. */
 export const mac = leaf('a MAC address', 'Write it as bc:24:11:0a:0b:0c.', (text) => {
-  const spelled = /^[\da-f]{2}([:-][\da-f]{2}){5}$/i.test(text) || /^[\da-f]{12}$/i.test(text)
-  return spelled ? pairs(text.replace(/[:-]/g, '').toLowerCase()) : undefined
+  const isWellFormed = /^[\da-f]{2}([:-][\da-f]{2}){5}$/i.test(text) || /^[\da-f]{12}$/i.test(text)
+  return isWellFormed ? joinBytesWithColons(text.replace(/[:-]/g, '').toLowerCase()) : undefined
 })
 
-const pairs = (hex: string): string => (hex.match(/../g) ?? []).join(':')
+const joinBytesWithColons = (hex: string): string => (hex.match(/../g) ?? []).join(':')

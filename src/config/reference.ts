@@ -1,3 +1,4 @@
+/** Generates docs/reference/configuration.md from the schema of quorum.yaml. */
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
 import { eventKinds } from '../core/cluster-events.ts'
@@ -38,22 +39,24 @@ quotes, \`#\` and \`$\` change a value. The lab does not read that file.
 `
 
 /** Every key of quorum.yaml. */
-export const listSettings = (): Setting[] => settingsBelow(fileSchema('bot', '.'), [], 'required')
+export const listSettings = (): Setting[] => listSettingsBelow(fileSchema('bot', '.'), [], 'required')
 
-function settingsBelow(schema: z.core.$ZodType, path: Path, presence: string): Setting[] {
+function listSettingsBelow(schema: z.core.$ZodType, path: Path, presence: string): Setting[] {
   const leaf = expectations.get(schema)
   if (leaf) return [{ path, expects: leaf.expects, presence }]
   if (path.join('.') === 'oncall.severity') {
     return [{ path, expects: `a severity for any of these events: ${eventKinds.join(', ')}`, presence: 'optional' }]
   }
-  if (schema instanceof z.ZodOptional) return settingsBelow(schema.unwrap(), path, 'optional')
+
+  if (schema instanceof z.ZodOptional) return listSettingsBelow(schema.unwrap(), path, 'optional')
   if (schema instanceof z.ZodPrefault)
-    return settingsBelow(schema.unwrap(), path, `\`${JSON.stringify(schema.def.defaultValue)}\``)
-  if (schema instanceof z.ZodPipe) return settingsBelow(schema.in, path, presence)
-  if (schema instanceof z.ZodArray) return settingsBelow(schema.element, [...path, 0], presence)
-  if (schema instanceof z.ZodRecord) return settingsBelow(schema.valueType, [...path, 'NAME'], presence)
+    return listSettingsBelow(schema.unwrap(), path, `\`${JSON.stringify(schema.def.defaultValue)}\``)
+  if (schema instanceof z.ZodPipe) return listSettingsBelow(schema.in, path, presence)
+  if (schema instanceof z.ZodArray) return listSettingsBelow(schema.element, [...path, 0], presence)
+  if (schema instanceof z.ZodRecord) return listSettingsBelow(schema.valueType, [...path, 'NAME'], presence)
+
   if (!(schema instanceof z.ZodObject)) throw new Error(`${pathText(path)} is not made with the kinds of kinds.ts`)
-  return Object.entries(schema.shape).flatMap(([key, value]) => settingsBelow(value, [...path, key], 'required'))
+  return Object.entries(schema.shape).flatMap(([key, value]) => listSettingsBelow(value, [...path, key], 'required'))
 }
 
 /** The paragraph of the example that has a section's key, with the comments that explain it. */
@@ -74,13 +77,17 @@ function tableRow({ path, expects, presence }: Setting): string {
 /** The text of docs/reference/configuration.md. */
 export function configurationReference(): string {
   const settings = listSettings()
-  const sections = [...new Set(settings.map(({ path }) => String(path[0])))].map((section) =>
-    [
-      `## ${section}\n\n\`\`\`yaml\n${exampleOf(section)}\n\`\`\`\n`,
-      '| Key | Value | Default, if the key above it is set | Secret, read by |\n|---|---|---|---|',
-      ...settings.filter(({ path }) => path[0] === section).map(tableRow),
-      '',
-    ].join('\n'),
-  )
+  const sectionNames = new Set(settings.map(({ path }) => String(path[0])))
+  const sections = [...sectionNames].map((section) => writeSection(section, settings))
+
   return [introduction, ...sections].join('\n')
+}
+
+function writeSection(section: string, settings: readonly Setting[]): string {
+  return [
+    `## ${section}\n\n\`\`\`yaml\n${exampleOf(section)}\n\`\`\`\n`,
+    '| Key | Value | Default, if the key above it is set | Secret, read by |\n|---|---|---|---|',
+    ...settings.filter(({ path }) => path[0] === section).map(tableRow),
+    '',
+  ].join('\n')
 }

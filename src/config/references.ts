@@ -1,3 +1,4 @@
+/** Fills in the references to environment variables and files with which quorum.yaml names its secrets. */
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { closestMatches } from '../core/parsing/closest-matches.ts'
@@ -14,7 +15,7 @@ interface Options {
   role: ProcessRole
 }
 
-const largestFile = 64 * 1024
+const maxFileBytes = 64 * 1024
 const dropped = Symbol('dropped')
 
 /**
@@ -31,30 +32,38 @@ function fill(value: unknown, path: Path, options: Options, findings: Finding[])
   const use = useOf(options.role, path)
   // The key of a power webhook stays without its value, so that the bot plans with the same device as the workers.
   if (use === 'never') return path[0] === 'power' ? undefined : dropped
-  const own: Finding[] = []
-  const filled = fillBelow(value, path, options, own)
-  if (use === 'may' && own.length > 0) return dropped
+
+  const findingsBelow: Finding[] = []
+  const filled = fillContents(value, path, options, findingsBelow)
+  if (use === 'may' && findingsBelow.length > 0) return dropped
+
   // Docker Compose passes a variable that is not set as an empty one. The chat platform is off then.
-  if (filled === '' && value !== '' && path[0] === 'chat' && use !== 'open') return dropped
-  findings.push(...own)
+  const isEmptyReference = filled === '' && value !== ''
+  const isChatSecret = path[0] === 'chat' && use !== 'open'
+  if (isEmptyReference && isChatSecret) return dropped
+
+  findings.push(...findingsBelow)
   return filled
 }
 
-function fillBelow(value: unknown, path: Path, options: Options, findings: Finding[]): unknown {
+function fillContents(value: unknown, path: Path, options: Options, findings: Finding[]): unknown {
   if (typeof value === 'string') return fillText(value, path, options, findings)
   if (Array.isArray(value)) {
     return value.map((item, i) => fill(item, [...path, i], options, findings)).filter((item) => item !== dropped)
   }
   if (typeof value !== 'object' || value === null) return value
+
   const entries = Object.entries(value).map(([key, item]) => [key, fill(item, [...path, key], options, findings)])
   return Object.fromEntries(entries.filter(([, item]) => item !== dropped))
 }
 
 function fillText(text: string, path: Path, options: Options, findings: Finding[]): string {
-  return text.replace(/\$\$\{|\$\{([^}]*)(\}?)/g, (whole, inside: string | undefined, close: string | undefined) => {
-    if (inside === undefined) return '${'
-    const found = close === '' ? malformed : lookUp(inside, options)
+  return text.replace(/\$\$\{|\$\{([^}]*)(\}?)/g, (whole, reference: string | undefined, close: string | undefined) => {
+    if (reference === undefined) return '${'
+
+    const found = close === '' ? malformed : lookUp(reference, options)
     if (typeof found === 'string') return found
+
     findings.push({ path, ...found })
     return whole
   })
@@ -65,35 +74,38 @@ const malformed: Problem = {
   hint: `Write \${NAME} or \${file:PATH}; a plain \${ is written $\${.`,
 }
 
-function lookUp(inside: string, { env, folder }: Options): string | Problem {
-  if (inside.startsWith('file:')) return fromFile(inside.slice('file:'.length), folder)
-  if (!/^[A-Za-z_]\w*$/.test(inside)) return malformed
-  return env[inside] ?? notSet(inside, env)
+function lookUp(reference: string, { env, folder }: Options): string | Problem {
+  if (reference.startsWith('file:')) return readReferencedFile(reference.slice('file:'.length), folder)
+  if (!/^[A-Za-z_]\w*$/.test(reference)) return malformed
+  return env[reference] ?? describeUnsetVariable(reference, env)
 }
 
-function notSet(name: string, env: Env): Problem {
-  const [close] = closestMatches(name, Object.keys(env), 1)
-  const meant = close ? ` Did you mean ${close}?` : ''
+function describeUnsetVariable(name: string, env: Env): Problem {
+  const [similarName] = closestMatches(name, Object.keys(env), 1)
+  const suggestion = similarName ? ` Did you mean ${similarName}?` : ''
   return {
     says: `takes \${${name}} from the environment, where it is not set`,
-    hint: `Set ${name} for this process, or keep the value in a file and write \${file:PATH}.${meant}`,
+    hint: `Set ${name} for this process, or keep the value in a file and write \${file:PATH}.${suggestion}`,
   }
 }
 
-function fromFile(name: string, folder: string): string | Problem {
+function readReferencedFile(name: string, folder: string): string | Problem {
   const file = resolve(folder, name)
   const refuse = (why: string): Problem => ({
     says: `takes its value from the file ${file}, which ${why}`,
     hint: `Check the path (a relative one starts at ${folder}) and that this user may read it: ls -l ${file}`,
   })
   if (name === '') return malformed
+
   try {
-    const found = statSync(file)
-    if (!found.isFile()) return refuse('is not a file')
-    if (found.size > largestFile) return refuse('is larger than 64 KiB')
-    const read = readTextFile(file, largestFile)
-    if ('cause' in read) return refuse(describeFileProblem(read, largestFile))
+    const stats = statSync(file)
+    if (!stats.isFile()) return refuse('is not a file')
+    if (stats.size > maxFileBytes) return refuse('is larger than 64 KiB')
+
+    const read = readTextFile(file, maxFileBytes)
+    if ('cause' in read) return refuse(describeFileProblem(read, maxFileBytes))
     if (hasUndecodedBytes(read.text)) return refuse('is not saved as UTF-8')
+
     const text = read.text.replace(/\n+$/, '')
     return text === '' ? refuse('is empty') : text
   } catch (error) {

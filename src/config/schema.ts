@@ -151,7 +151,7 @@ export function fileSchema(role: ProcessRole, folder: string) {
   const reachesClusters = role !== 'lab' && role !== 'tool'
   const tls = map({
     fingerprints: list(fingerprint, '["AB:CD:…"]').optional(),
-    ca: file(folder, reachesClusters).optional(),
+    ca: file(folder, { mustBeReadable: reachesClusters }).optional(),
   })
 
   const cluster = map({
@@ -176,11 +176,12 @@ export function fileSchema(role: ProcessRole, folder: string) {
     install: installMap(secretFor(passwordHash, 'hosts', '*', 'install', 'passwordHash')).optional(),
   })
 
-  const servesTls = role === 'bot'
+  // Only the bot serves TLS.
+  const tlsFile = file(folder, { mustBeReadable: role === 'bot' })
   const http = map({
     listen: listen.optional(),
     publicUrl: publicUrl.optional(),
-    tls: map({ cert: file(folder, servesTls), key: file(folder, servesTls) }).optional(),
+    tls: map({ cert: tlsFile, key: tlsFile }).optional(),
     monitoring: map({ listen }).prefault({ listen: '127.0.0.1:8487' }),
     install: map({ listen, url: publicUrl.optional() }).optional(),
     hooks: map({

@@ -11,7 +11,7 @@ export interface Source {
   data: unknown
   /** The position of a value, or of the innermost existing one around it. */
   at(path: Path): { line: number; column: number }
-
+  /** The position of the key of that value. */
   atKey(path: Path): { line: number; column: number }
   /** A scalar as written, without quotes; undefined for maps and lists. */
   written(path: Path): string | undefined
@@ -34,30 +34,36 @@ export function readSource(text: string): { source?: Source; faults: SourceFault
     cause,
     ...syntaxProblem(cause),
   })
+
   const yaml = mask(cleanPastedYaml(text))
   const exceededLimit = findExceededLimit(yaml)
   if (exceededLimit) return { faults: [faultAt(0, exceededLimit)] }
+
   const doc = parseDocument(yaml, { lineCounter: lines, prettyErrors: false, uniqueKeys: false })
-  const syntax = [
+  const syntaxFaults = [
     ...[...doc.errors, ...doc.warnings].map(({ code, pos }) => faultAt(pos[0], code)),
-    ...offsetsOfDuplicateKeys(doc).map((offset) => faultAt(offset, 'DUPLICATE_KEY')),
+    ...findDuplicateKeyOffsets(doc).map((offset) => faultAt(offset, 'DUPLICATE_KEY')),
   ]
+
   // A file that is indented with tabs has many other errors, which would hide the cause.
-  const tabs = syntax.filter(({ cause }) => cause === 'TAB_AS_INDENT')
-  if (syntax.length > 0) return { faults: firstOfEachLine(tabs.length > 1 ? tabs : syntax) }
+  const tabFaults = syntaxFaults.filter(({ cause }) => cause === 'TAB_AS_INDENT')
+  if (syntaxFaults.length > 0) return { faults: firstOfEachLine(tabFaults.length > 1 ? tabFaults : syntaxFaults) }
 
   const reader = new YamlReader(doc)
   const data = reader.read(doc.contents, [])
   if (reader.exceededLimit) return { faults: [faultAt(0, reader.exceededLimit)] }
   const faults = reader.refused.map(({ offset, path, cause }) => faultAt(offset, cause, path))
-  const nearest = (path: Path, where: Map<string, number>): number => {
-    const own = where.get(JSON.stringify(path)) ?? reader.values.get(JSON.stringify(path))
-    return own ?? (path.length === 0 ? 0 : nearest(path.slice(0, -1), reader.values))
+
+  const findOffset = (path: Path, offsets: Map<string, number>): number => {
+    const ownOffset = offsets.get(JSON.stringify(path)) ?? reader.values.get(JSON.stringify(path))
+    if (ownOffset !== undefined) return ownOffset
+    return path.length === 0 ? 0 : findOffset(path.slice(0, -1), reader.values)
   }
+
   const source: Source = {
     data,
-    at: (path) => position(nearest(path, reader.values)),
-    atKey: (path) => position(nearest(path, reader.keys)),
+    at: (path) => position(findOffset(path, reader.values)),
+    atKey: (path) => position(findOffset(path, reader.keys)),
     written: (path) => reader.texts.get(JSON.stringify(path)),
   }
   return { source, faults }
@@ -70,7 +76,7 @@ function firstOfEachLine(faults: SourceFault[]): SourceFault[] {
 }
 
 /** The parser's own check compares each key with all others, which takes seconds in a large map. */
-function offsetsOfDuplicateKeys(doc: Document): number[] {
+function findDuplicateKeyOffsets(doc: Document): number[] {
   const offsets: number[] = []
   visit(doc, {
     Map(_key, { items }): void {

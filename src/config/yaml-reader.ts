@@ -19,27 +19,34 @@ import { type ExceededLimit, yamlLimits } from './yaml-limits.ts'
 
 /** Turns YAML nodes into plain values, and notes the position of each. */
 export class YamlReader {
+  /** The offset of each value in the file. All three maps are keyed by the path as JSON. */
   readonly values = new Map<string, number>()
+  /** The offset of each key in the file. */
   readonly keys = new Map<string, number>()
+  /** Each scalar as it was written. */
   readonly texts = new Map<string, string>()
   readonly refused: { offset: number; path: Path; cause: SyntaxCause }[] = []
   /** Once it is set, nothing more is read. */
   exceededLimit: ExceededLimit | undefined
-  readonly #targets: ReadonlyMap<Alias, Node>
-  readonly #open = new Set<Node>()
+
+  readonly #aliasTargets: ReadonlyMap<Alias, Node>
+  readonly #aliasTargetsBeingRead = new Set<Node>()
   #valueCount = 0
   #characterCount = 0
 
   constructor(doc: Document) {
-    this.#targets = resolveAliases(doc)
+    this.#aliasTargets = resolveAliases(doc)
   }
 
+  /** @param aliasOffset where the alias stands through which this node is read; its faults are reported there */
   read(node: unknown, path: Path, aliasOffset?: number): unknown {
     this.#countValue(path)
     if (this.exceededLimit) return undefined
     if (isAlias(node)) return this.#readAlias(node, path, node.range?.[0] ?? 0)
+
     const offset = aliasOffset ?? (node as Node | null)?.range?.[0] ?? 0
     this.values.set(JSON.stringify(path), offset)
+
     if (isScalar(node)) return this.#readScalar(node, path, offset)
     if (isSeq(node)) return node.items.map((item, i) => this.read(item, [...path, i], aliasOffset))
     if (isMap(node)) return findBrowserAddress(node.items) ?? this.#readMap(node.items, path, aliasOffset)
@@ -55,12 +62,13 @@ export class YamlReader {
   }
 
   #readAlias(alias: Alias, path: Path, offset: number): unknown {
-    const target = this.#targets.get(alias)
+    const target = this.#aliasTargets.get(alias)
     if (!target) return this.#refuse(offset, path, 'unknown-alias')
-    if (this.#open.has(target)) return this.#refuse(offset, path, 'circular-alias')
-    this.#open.add(target)
+    if (this.#aliasTargetsBeingRead.has(target)) return this.#refuse(offset, path, 'circular-alias')
+
+    this.#aliasTargetsBeingRead.add(target)
     const value = this.read(target, path, offset)
-    this.#open.delete(target)
+    this.#aliasTargetsBeingRead.delete(target)
     return value
   }
 
@@ -68,9 +76,11 @@ export class YamlReader {
     const written = unmask(source ?? String(value))
     this.#characterCount += written.length
     this.texts.set(JSON.stringify(path), written)
+
     const isVerbatim = type !== 'PLAIN' || path.at(-1) === 'password'
     const stray = findStrayCharacter(written)
     if (stray && (!isVerbatim || hasUndecodedBytes(written))) this.#refuse(offset, path, stray)
+
     if (typeof value === 'string') return unmask(value)
     // As numbers, passwords would lose leading zeros, and ids of Discord their last digits.
     return value === null || String(value) === written ? value : written
@@ -80,6 +90,7 @@ export class YamlReader {
     const map: Record<string, unknown> = {}
     for (const { key, value } of pairs) {
       if (this.exceededLimit) break
+
       const offset = aliasOffset ?? (key as Node | null)?.range?.[0] ?? 0
       const cause = this.#checkKey(key)
       if (cause) {
@@ -87,17 +98,18 @@ export class YamlReader {
         this.#refuse(offset, path, cause)
         continue
       }
-      const name = nameOf(key as Scalar)
+
+      const name = readKeyName(key as Scalar)
       this.keys.set(JSON.stringify([...path, name]), offset)
-      const read = this.read(value, [...path, name], aliasOffset)
-      if (read !== null && read !== undefined) map[name] = read
+      const plainValue = this.read(value, [...path, name], aliasOffset)
+      if (plainValue !== null && plainValue !== undefined) map[name] = plainValue
     }
     return map
   }
 
   #checkKey(key: unknown): SyntaxCause | undefined {
     if (!isScalar(key) || key.value === '__proto__' || String(key.value).length > yamlLimits.keyLength) return 'bad-key'
-    return findStrayCharacter(nameOf(key))
+    return findStrayCharacter(readKeyName(key))
   }
 
   #refuse(offset: number, path: Path, cause: SyntaxCause): undefined {
@@ -106,12 +118,13 @@ export class YamlReader {
   }
 }
 
-const nameOf = (key: Scalar): string => unmask(String(key.value ?? ''))
+const readKeyName = (key: Scalar): string => unmask(String(key.value ?? ''))
 
 /** The library's own `resolve` walks the whole document for each alias. */
 function resolveAliases(doc: Document): Map<Alias, Node> {
   const anchors = new Map<string, Node>()
   const targets = new Map<Alias, Node>()
+
   visit(doc, {
     Value(_key, node): void {
       if (node.anchor) anchors.set(node.anchor, node)
