@@ -5,15 +5,17 @@ import { withTimeLimit } from '../time-limit.ts'
 import { Code, isCode } from './errors.ts'
 import { localesOf } from './interaction.ts'
 
-/** Leaves time to look up a form within the 3 s that Discord waits. */
-const fetchWithinMs = 900
+/** This leaves time to look up a form within the 3 s that Discord waits. */
+const fetchTimeoutMs = 900
 
-/** Discord offers commands also where the bot cannot post. Returns what to change there, or undefined if it can answer. */
+/** Discord offers commands also where the bot cannot post. This finds out why, and says what to change there. */
 export async function findObstacle(interaction: Interaction): Promise<string | undefined> {
   if (interaction.guildId === null) return undefined
+
   const locales = localesOf(interaction)
-  const canReadChannel = await loadChannel(interaction)
-  if (!canReadChannel && interaction.appPermissions.has('ViewChannel')) return say('notInThread', locales)
+  const access = await loadChannel(interaction)
+  if (access === 'denied' && interaction.appPermissions.has('ViewChannel')) return say('notInThread', locales)
+
   const missing = neededPermissions(interaction).filter((name) => !interaction.appPermissions.has(name))
   if (missing.length === 0) return undefined
   return fill(say('lacksPermissions', locales), { permissions: missing.map((name) => say(name, locales)).join(', ') })
@@ -27,14 +29,16 @@ function neededPermissions(interaction: Interaction): ('ViewChannel' | 'SendMess
 
 /**
  * Loads a thread that the gateway has not announced, so that its parent is known. A private thread is asked for each time,
- * since permissions do not tell whether the bot is a member. False if Discord denies access.
+ * since permissions do not tell whether the bot is a member.
  */
-async function loadChannel({ channel, channelId, client }: Interaction): Promise<boolean> {
-  if (channelId === null || (channel && channel.type !== ChannelType.PrivateThread)) return true
+async function loadChannel({ channel, channelId, client }: Interaction): Promise<'not-denied' | 'denied'> {
+  const isKnownAndPublic = channel && channel.type !== ChannelType.PrivateThread
+  if (channelId === null || isKnownAndPublic) return 'not-denied'
+
   try {
-    await withTimeLimit(fetchWithinMs, client.channels.fetch(channelId, { force: true }))
-    return true
+    await withTimeLimit(fetchTimeoutMs, client.channels.fetch(channelId, { force: true }))
+    return 'not-denied'
   } catch (error) {
-    return !isCode(error, Code.missingAccess)
+    return isCode(error, Code.missingAccess) ? 'denied' : 'not-denied'
   }
 }

@@ -1,3 +1,4 @@
+/** Takes the clicks on buttons and the submitted forms that Discord delivers. */
 import { type ButtonInteraction, MessageFlags, type ModalSubmitInteraction } from 'discord.js'
 import type { Click } from '../../core/events.ts'
 import { spoken } from '../../core/language.ts'
@@ -11,48 +12,59 @@ import type { ListenPorts } from './listen.ts'
 import { modal, submittedValues } from './modal.ts'
 import { render, revealButton } from './render.ts'
 
-/** A button on a card. Its `custom_id` is written by `buttonId`, and so is that of the form that it opens. */
+/** Takes the click on a button of a card. Its `custom_id` is written by `buttonId`, and so is that of the form that it opens. */
 export async function takeButton(interaction: ButtonInteraction, ports: ListenPorts): Promise<void> {
   if (interaction.customId.startsWith(revealButton)) return revealDirectMessage(interaction, ports)
+
   const button = readButtonId(interaction.customId)
-  if (!button) return void (await interaction.deferUpdate())
-  const form = await withTimeLimit(lookUpMs, formOf(interaction, ports, button)).catch(() => undefined)
-  if (form) return void (await interaction.showModal(modal(form.title, interaction.customId, form.fields)))
-  await storeClick(interaction, ports, button)
+  if (!button) {
+    await interaction.deferUpdate()
+    return
+  }
+
+  const form = await withTimeLimit(lookUpMs, findForm(interaction, ports, button)).catch(() => undefined)
+  if (form) await interaction.showModal(modal(form.title, interaction.customId, form.fields))
+  else await storeClick(interaction, ports, button)
 }
 
 /** Shows a direct message that Discord has refused, to its recipient and nobody else. */
 async function revealDirectMessage(interaction: ButtonInteraction, ports: ListenPorts): Promise<void> {
   const key = interaction.customId.slice(revealButton.length)
   const locales = localesOf(interaction)
+
   const card = await withTimeLimit(lookUpMs, ports.card(key))
   if (!card || card.target !== askerOf(interaction).identity) {
     await interaction.reply({ content: `⛔ ${say('notYours', locales)}`, flags: MessageFlags.Ephemeral })
     return
   }
+
   const { components, flags } = render(card.message, key, { language: spoken(...locales) ?? 'en' })
   await interaction.reply({ components, flags: flags | MessageFlags.Ephemeral })
 }
 
-/** The form that a button opens; undefined if it opens none. */
-async function formOf(
+async function findForm(
   interaction: ButtonInteraction,
   ports: ListenPorts,
   { action, card }: Pick<Click, 'action' | 'card'>,
 ): Promise<{ title: string; fields: readonly FormField[] } | undefined> {
   if (action === 'note') return ports.note({ ...askerOf(interaction), card })
-  const message = action === 'form.submit' ? (await ports.card(card))?.message : undefined
+  if (action !== 'form.submit') return undefined
+
+  const message = (await ports.card(card))?.message
   return message?.form && { title: message.title, fields: message.form.fields }
 }
 
 export async function takeModal(interaction: ModalSubmitInteraction, ports: ListenPorts): Promise<void> {
   const { customId } = interaction
   const values = submittedValues(interaction)
+
+  // A form belongs either to the button of a card, or to a slash command that lacked arguments.
   if (!customId.startsWith(lineForm)) {
     const button = readButtonId(customId)
     if (button) await storeClick(interaction, ports, { ...button, values })
     return
   }
+
   const event = eventOf(interaction)
   const text = completedLine(customId.slice(lineForm.length), values)
   await acknowledgeAndStore(interaction, ports.cardOf.said(event), ports, () =>

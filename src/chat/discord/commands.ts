@@ -1,3 +1,4 @@
+/** Takes Discord's slash commands, and completes their options while people type. */
 import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'discord.js'
 import { missing } from '../../core/parsing/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
@@ -7,19 +8,19 @@ import type { ListenPorts } from './listen.ts'
 import { modal } from './modal.ts'
 import { cut, plain } from './texts.ts'
 
-const completeMs = 2000
-const mostChoices = 25
-const longestChoice = 100
-const longestCustomId = 100
+const completionTimeoutMs = 2000
+const maxChoices = 25
+const maxChoiceLength = 100
+const maxCustomIdLength = 100
 
 /** Begins the `custom_id` of a form for the missing arguments of a command; the line so far follows. */
 export const lineForm = 'say:'
 
-const commandPathOf = ({ commandName, options }: AutocompleteInteraction | ChatInputCommandInteraction): string =>
+const readCommandPath = ({ commandName, options }: AutocompleteInteraction | ChatInputCommandInteraction): string =>
   pathOf(commandName, options.getSubcommandGroup(false), options.getSubcommand(false))
 
 /** The options that are filled in, as text. They are nested in the subcommand, and that in its group. */
-const valuesOf = ({ options }: AutocompleteInteraction | ChatInputCommandInteraction): Record<string, string> =>
+const readOptionValues = ({ options }: AutocompleteInteraction | ChatInputCommandInteraction): Record<string, string> =>
   Object.fromEntries(
     options.data
       .flatMap((option) => option.options ?? [option])
@@ -30,23 +31,26 @@ const valuesOf = ({ options }: AutocompleteInteraction | ChatInputCommandInterac
 /** Answers with the values that an option can have, while the person types. */
 export async function completeOption(interaction: AutocompleteInteraction, ports: ListenPorts): Promise<void> {
   const { name, value } = interaction.options.getFocused(true)
-  const { [name]: _, ...values } = valuesOf(interaction)
-  const path = commandPathOf(interaction)
-  const ask = { ...askerOf(interaction), path, values, argument: name, typed: String(value), most: mostChoices }
-  const found = await withTimeLimit(completeMs, ports.argumentHelp.complete(ask)).catch(() => [])
+  const { [name]: _, ...values } = readOptionValues(interaction)
+  const path = readCommandPath(interaction)
+
+  const request = { ...askerOf(interaction), path, values, argument: name, typed: String(value), most: maxChoices }
+  const found = await withTimeLimit(completionTimeoutMs, ports.argumentHelp.complete(request)).catch(() => [])
+
   const choices = found
-    .filter((choice) => choice.value !== '' && choice.value.length <= longestChoice)
-    .map((choice) => ({ name: cut(plain(choice.label).trim(), longestChoice) || choice.value, value: choice.value }))
+    .filter((choice) => choice.value !== '' && choice.value.length <= maxChoiceLength)
+    .map((choice) => ({ name: cut(plain(choice.label).trim(), maxChoiceLength) || choice.value, value: choice.value }))
   await interaction.respond(choices)
 }
 
 /** A slash command becomes the line that one would type elsewhere. */
 export async function takeCommand(interaction: ChatInputCommandInteraction, ports: ListenPorts): Promise<void> {
-  const path = commandPathOf(interaction)
-  const values = valuesOf(interaction)
+  const path = readCommandPath(interaction)
+  const values = readOptionValues(interaction)
+
   const entry = ports.catalogue.get(path)
   const isIncomplete = entry !== undefined && !('more' in values) && missing({ values }, entry.command).length > 0
-  if (isIncomplete && (await openForm(interaction, ports, path, values))) return
+  if (isIncomplete && (await openForm(interaction, ports, path, values)) === 'answered') return
 
   const event = eventOf(interaction)
   const text = path === freeText.command ? (values[freeText.option] ?? 'help') : lineOf(path, values)
@@ -55,24 +59,26 @@ export async function takeCommand(interaction: ChatInputCommandInteraction, port
   )
 }
 
-/** Opens a form for the missing arguments. False if that is not possible: the answer to the command then says what is missing. */
+/** Opens a form for the missing arguments. If there is no form, the answer to the command says what is missing. */
 async function openForm(
   interaction: ChatInputCommandInteraction,
   { argumentHelp, log }: ListenPorts,
   path: string,
   values: Record<string, string>,
-): Promise<boolean> {
+): Promise<'answered' | 'no-form'> {
   const customId = lineForm + lineOf(path, values)
-  if (customId.length > longestCustomId) return false
-  const find = argumentHelp.missingFields({ ...askerOf(interaction), path, values })
-  const fields = await withTimeLimit(lookUpMs, find).catch(() => undefined)
-  if (!fields?.some(({ required, type }) => required && type !== 'secret')) return false
+  if (customId.length > maxCustomIdLength) return 'no-form'
+
+  const lookup = argumentHelp.missingFields({ ...askerOf(interaction), path, values })
+  const fields = await withTimeLimit(lookUpMs, lookup).catch(() => undefined)
+  if (!fields?.some(({ required, type }) => required && type !== 'secret')) return 'no-form'
+
   try {
     await interaction.showModal(modal(`/${path}`, customId, fields))
+    return 'answered'
   } catch (error) {
-    if (isAnswered(error)) return true
+    if (isAnswered(error)) return 'answered'
     log.warn({ path, error: (error as Error).message }, 'Discord did not show a form')
-    return false
+    return 'no-form'
   }
-  return true
 }

@@ -1,3 +1,4 @@
+/** Connects the bot to Discord: its gateway for commands and clicks, and its REST API for cards and roles. */
 import { Client, Events, GatewayIntentBits, Options, REST, type RESTOptions, Status } from 'discord.js'
 import type { Catalogue } from '../../core/catalogue.ts'
 import type { Secret } from '../../core/secret.ts'
@@ -14,7 +15,7 @@ interface Access {
   token: Secret
   /** The servers that are served, and whose roles count. Empty: any server is served, and no role counts. */
   guilds: readonly string[]
-  /** Ends in `/api`; absent: Discord's own. */
+  /** Replaces Discord's own address, and ends in `/api`. */
   apiUrl?: string | undefined
 }
 
@@ -35,7 +36,7 @@ export interface DiscordConnection {
   close(): Promise<void>
 }
 
-const apiOf = ({ apiUrl }: Pick<Access, 'apiUrl'>) => (apiUrl === undefined ? {} : { api: apiUrl })
+const restOptions = ({ apiUrl }: Pick<Access, 'apiUrl'>) => (apiUrl === undefined ? {} : { api: apiUrl })
 
 /**
  * By default discord.js hands uploads to whichever copy of undici was loaded first, and a newer copy cannot read its form
@@ -43,12 +44,12 @@ const apiOf = ({ apiUrl }: Pick<Access, 'apiUrl'>) => (apiUrl === undefined ? {}
  */
 const makeRequest = fetch as unknown as RESTOptions['makeRequest']
 
-/** Retries by itself and waits for rate limits. */
-const restOf = (access: Access) => new REST(apiOf(access)).setToken(access.token.reveal())
+/** This client retries by itself and waits for rate limits. */
+const createRestClient = (access: Access) => new REST(restOptions(access)).setToken(access.token.reveal())
 
 /** Who has which role in the servers. Works without a gateway connection, so before the first event. */
 export const discordMembership = (options: Access & Pick<MembershipOptions, 'now' | 'log'>): DiscordMembership =>
-  new DiscordMembership({ ...options, rest: restOf(options) })
+  new DiscordMembership({ ...options, rest: createRestClient(options) })
 
 /**
  * Connects to Discord's gateway, with the one intent that commands and buttons need.
@@ -58,14 +59,16 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
   const { log, card, token, findRequester } = options
   const tokens = new InteractionTokens(options.now)
   const syntax = new SlashSyntax(options.catalogue)
+
   const client = new Client({
     intents: [GatewayIntentBits.Guilds],
     allowedMentions: { parse: [] },
-    rest: apiOf(options),
+    rest: restOptions(options),
     makeCache: Options.cacheWithLimits({ ...Options.DefaultMakeCacheSettings, MessageManager: 0 }),
   })
   logConnection(client, log)
   client.on(Events.InteractionCreate, (interaction) => void takeInteraction(interaction, { ...options, tokens }))
+
   const ready = new Promise<string>((resolve) => {
     client.once(Events.ClientReady, ({ application }) => resolve(application.id))
   })
@@ -75,10 +78,12 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
   })
   const applicationId = await ready
   log.info({ servers: client.guilds.cache.size }, 'Discord is connected')
-  // Neither retries nor waits: a post whose answer is lost may have succeeded, and the delivery of cards looks for it.
-  const rest = new REST({ ...apiOf(options), makeRequest, retries: 0, rejectOnRateLimit: () => true }).setToken(
+
+  // This client neither retries nor waits: a post whose answer is lost may have succeeded, and the delivery of cards looks for it.
+  const rest = new REST({ ...restOptions(options), makeRequest, retries: 0, rejectOnRateLimit: () => true }).setToken(
     token.reveal(),
   )
+
   return {
     carrier: (errors, lookOf) =>
       new DiscordCarrier({ rest, applicationId, tokens, errors, card, lookOf, syntax, findRequester }),
@@ -95,7 +100,7 @@ export async function registerDiscord(
   const { guilds, log } = options
   try {
     const commands = [...definitions(options.catalogue, options.clusters), freeTextDefinition()]
-    return await register({ rest: restOf(options), guilds, commands, log })
+    return await register({ rest: createRestClient(options), guilds, commands, log })
   } catch (error) {
     log.error({ error: (error as Error).message }, 'the commands could not be registered with Discord')
     return { changed: [], failed: guilds.length > 0 ? [...guilds] : ['everywhere'] }

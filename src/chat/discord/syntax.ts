@@ -9,9 +9,9 @@ import { type SlashCommand, slashCommands, splitArguments } from './layout.ts'
 import { completedLine } from './line.ts'
 
 /** A suggestion in prose follows a colon and ends its clause: `To power it on: node wake pve2.` */
-const afterColon = /(?<=: )[a-z]+ [a-z][^`\n()]{0,200}?(?=[.,;](?:\s|$)|\)|$)/gm
+const commandAfterColonPattern = /(?<=: )[a-z]+ [a-z][^`\n()]{0,200}?(?=[.,;](?:\s|$)|\)|$)/gm
 /** These words tell a report such as `cluster join failed` from a command. */
-const reportWords = / (?:failed|aborted|timed|is|was|has)\b/
+const reportWordPattern = / (?:failed|aborted|timed|is|was|has)\b/
 
 /** Writes the commands that cards suggest as Discord takes them: `vm iniciar web1` becomes `/vm start guest:web1`. */
 export class SlashSyntax {
@@ -26,13 +26,16 @@ export class SlashSyntax {
   rewrite(message: Message): Message {
     const { text, fields, table, error, request } = message
     const rewritten = { ...message }
+
     if (text) rewritten.text = this.#rewriteText(text)
-    if (fields)
+    if (fields) {
       rewritten.fields = fields.map((field) =>
         isShellField(field) ? field : { ...field, value: this.#rewriteText(field.value) },
       )
-    if (table)
+    }
+    if (table) {
       rewritten.table = { ...table, rows: table.rows.map((row) => row.map((cell) => this.#rewriteProse(cell))) }
+    }
     if (error) rewritten.error = { ...error, hint: this.#rewriteText(this.#rewriteLine(error.hint)) }
     if (request) rewritten.request = { ...request, line: this.#rewriteLine(request.line) }
     return rewritten
@@ -47,24 +50,31 @@ export class SlashSyntax {
   }
 
   #rewriteProse(text: string): string {
-    return text.replace(afterColon, (clause) => {
+    return text.replace(commandAfterColonPattern, (clause) => {
       const beginsWithGroup = this.#catalogue.groups.has(clause.split(' ')[0]!)
-      return beginsWithGroup && !reportWords.test(clause) ? this.#rewriteLine(clause) : clause
+      return beginsWithGroup && !reportWordPattern.test(clause) ? this.#rewriteLine(clause) : clause
     })
   }
 
   /** A line that is no command stays as it is. */
   #rewriteLine(line: string): string {
     const read = /^[/a-z][^`]*$/.test(line) ? tryReadLine(line, this.#catalogue) : undefined
+    if (!read) return line
+
     // The name of a group alone is read as a request for help, but in a text it is only a word.
-    if (!read || (this.#catalogue.groupNamed(line) && read.entry.path === 'help')) return line
+    const isGroupName = this.#catalogue.groupNamed(line) && read.entry.path === 'help'
+    if (isGroupName) return line
+
     const { entry, rest } = read
     const { name, word } = this.#commands.find(({ entries }) => entries.includes(entry))!
-    const start = `/${name}${entry.path.slice(word.length)}`
+    const slashCommand = `/${name}${entry.path.slice(word.length)}`
+
+    // A usage line has placeholders in brackets, which are no values.
     const isUsage = rest.some(({ text }) => text.startsWith('['))
-    if (isUsage) return [start, ...rest.map(({ text }) => text)].join(' ')
+    if (isUsage) return [slashCommand, ...rest.map(({ text }) => text)].join(' ')
+
     try {
-      return [start, ...optionsOf(entry, assignArguments(rest, entry.command))].join(' ')
+      return [slashCommand, ...writeOptions(entry, assignArguments(rest, entry.command))].join(' ')
     } catch (error) {
       if (error instanceof Refused) return line
       throw error
@@ -73,20 +83,23 @@ export class SlashSyntax {
 }
 
 /** Values have no quotes, since Discord would make them part of the value. */
-function optionsOf(entry: Entry, { values, cluster, explain }: GivenArguments): string[] {
+function writeOptions(entry: Entry, { values, cluster, explain }: GivenArguments): string[] {
   const { shared } = splitArguments(entry)
   const given = Object.entries(values)
   const options = given
     .filter(([name]) => !shared.includes(name))
-    .map(([name, value]) => `${name}:${optionValue(entry, name, value)}`)
+    .map(([name, value]) => `${name}:${writeOptionValue(entry, name, value)}`)
+
+  // Arguments without an option of their own are typed into the option `more`.
   const more = completedLine('', Object.fromEntries(given.filter(([name]) => shared.includes(name)))).trim()
   if (more) options.push(`more:${more}`)
+
   if (cluster) options.push(`cluster:${cluster}`)
   if (explain) options.push('explain:True')
   return options
 }
 
-function optionValue({ command }: Entry, name: string, typed: string): string {
+function writeOptionValue({ command }: Entry, name: string, typed: string): string {
   const schema = findArg(command.args, name)
   if (!schema || describeArg(schema).kind !== 'boolean') return typed
   return schema.safeParse(typed).data ? 'True' : 'False'

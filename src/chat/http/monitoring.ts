@@ -2,7 +2,7 @@ import { Hono } from 'hono'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { hostOf, isLoopback } from '../../config/address.ts'
 
-const pingWithinMs = 1000
+const pingTimeoutMs = 1000
 
 /**
  * `/readyz` says which parts of the process can work, and `/metrics` is for Prometheus. Both are for operators only, so they
@@ -10,7 +10,7 @@ const pingWithinMs = 1000
  */
 export function monitoring(options: {
   redis: { ping(): Promise<string> }
-  /** Other parts by name. `false`: it does not work. */
+  /** Reports the other parts by name. The process is not ready while one of them is `false`. */
   parts: () => Record<string, boolean | string[] | undefined>
   /** Further lines for `/metrics`, in the text format of Prometheus. */
   metrics: () => Promise<string>
@@ -19,21 +19,25 @@ export function monitoring(options: {
   const app = new Hono()
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
+
   app.get('/metrics', async (c) => {
-    const own = await registry.metrics()
-    const others = await metrics().catch(() => '')
-    return c.text(own + others, 200, { 'content-type': registry.contentType })
+    const processMetrics = await registry.metrics()
+    const otherMetrics = await metrics().catch(() => '')
+    return c.text(processMetrics + otherMetrics, 200, { 'content-type': registry.contentType })
   })
+
   app.get('/readyz', async (c) => {
-    const late = new Promise<false>((resolve) => setTimeout(() => resolve(false), pingWithinMs).unref())
+    const timeout = new Promise<false>((resolve) => setTimeout(() => resolve(false), pingTimeoutMs).unref())
     const pong = redis.ping().then(
       () => true,
       () => false,
     )
-    const all = { redis: await Promise.race([pong, late]), ...parts() }
-    const ok = Object.values(all).every((part) => part !== false)
-    return c.json({ ok, parts: all }, ok ? 200 : 503)
+
+    const partStates = { redis: await Promise.race([pong, timeout]), ...parts() }
+    const ok = Object.values(partStates).every((part) => part !== false)
+    return c.json({ ok, parts: partStates }, ok ? 200 : 503)
   })
+
   return app
 }
 

@@ -6,7 +6,7 @@ import { es } from '../../text/es.ts'
 import { isOurHost, isOurOrigin } from './origin.ts'
 import { escaped, plainPage, plainPageHeaders } from './plain-page.ts'
 
-const words = { en: en.pages, es: es.pages }
+const texts = { en: en.pages, es: es.pages }
 
 interface SecretRequest {
   label: string
@@ -21,9 +21,9 @@ interface SecretPorts {
     give(handle: string, code: string, secret: string): Promise<'given' | 'gone' | 'unfit' | { triesLeft: number }>
   }
   publicUrl: string
-  /** The greatest length, for the error message. */
+  /** The greatest length of a secret, which the error message names. */
   longest: number
-  log: { error(about: object, text: string): void }
+  log: { error(about: object, asText: string): void }
 }
 
 /**
@@ -32,69 +32,85 @@ interface SecretPorts {
  */
 export function secretPages(ports: SecretPorts): Hono {
   const app = new Hono()
-  app.use('/secret/*', async (c, next) => guarded(c, ports.publicUrl, next))
+  app.use('/secret/*', async (c, next) => refuseOtherSites(c, ports.publicUrl, next))
   app.use('/secret/*', bodyLimit({ maxSize: 32 * 1024, onError: (c) => c.text('', 413) }))
+
   app.get('/secret/:handle', async (c) => {
-    const asked = await ports.box.look(c.req.param('handle'))
-    return asked ? shown(c, 200, asked.language, form(asked)) : gone(c)
+    const request = await ports.box.look(c.req.param('handle'))
+    return request ? sendPage(c, 200, request.language, formPage(request)) : sendGonePage(c)
   })
+
   app.post('/secret/:handle', async (c) => {
     const handle = c.req.param('handle')
-    const asked = await ports.box.look(handle)
-    if (!asked) return gone(c)
+    const request = await ports.box.look(handle)
+    if (!request) return sendGonePage(c)
+
     const { code, secret } = await c.req.parseBody()
-    const result = await ports.box.give(handle, text(code).replaceAll(/\s/g, ''), text(secret))
-    const say = words[asked.language]
-    if (result === 'gone') return gone(c)
+    const result = await ports.box.give(handle, asText(code).replaceAll(/\s/g, ''), asText(secret))
+
+    const say = texts[request.language]
+    if (result === 'gone') return sendGonePage(c)
     if (result === 'given') {
-      return shown(c, 200, asked.language, { title: say.given, body: `<p>${escaped(say.givenText)}</p>` })
+      return sendPage(c, 200, request.language, { title: say.given, body: `<p>${escaped(say.givenText)}</p>` })
     }
-    const fault =
-      result === 'unfit' ? fill(say.unfit, { most: ports.longest }) : fill(say.wrongCode, { left: result.triesLeft })
-    return shown(c, result === 'unfit' ? 422 : 403, asked.language, form(asked, fault))
+
+    if (result === 'unfit')
+      return sendPage(c, 422, request.language, formPage(request, fill(say.unfit, { most: ports.longest })))
+    return sendPage(c, 403, request.language, formPage(request, fill(say.wrongCode, { left: result.triesLeft })))
   })
+
   app.onError((error, c) => {
-    // Only the name: the path has the handle, and the body the secret.
+    // Only the error's name is logged, because the path has the handle and the body has the secret.
     ports.log.error({ error: error.name }, 'a secret could not be received')
     return c.text('503', 503, { 'cache-control': 'no-store' })
   })
+
   return app
 }
 
 /** With `no-referrer` browsers send `Origin: null` for our own form, so `Sec-Fetch-Site` shows requests of other sites. */
-async function guarded(c: Context, publicUrl: string, next: () => Promise<void>): Promise<Response | undefined> {
+async function refuseOtherSites(
+  c: Context,
+  publicUrl: string,
+  next: () => Promise<void>,
+): Promise<Response | undefined> {
   const host = c.req.header('host') ?? ''
   const origin = c.req.header('origin')
-  const foreign = origin !== undefined && origin !== 'null' && !isOurOrigin(origin, host, publicUrl)
-  const elsewhere = c.req.method !== 'GET' && /^(cross-site|same-site)$/.test(c.req.header('sec-fetch-site') ?? '')
-  if (!isOurHost(host, publicUrl) || foreign || elsewhere) return c.text('403', 403, { 'cache-control': 'no-store' })
+
+  const isForeignOrigin = origin !== undefined && origin !== 'null' && !isOurOrigin(origin, host, publicUrl)
+  const isCrossSiteWrite =
+    c.req.method !== 'GET' && /^(cross-site|same-site)$/.test(c.req.header('sec-fetch-site') ?? '')
+  if (!isOurHost(host, publicUrl) || isForeignOrigin || isCrossSiteWrite)
+    return c.text('403', 403, { 'cache-control': 'no-store' })
+
   await next()
   return undefined
 }
 
-const text = (value: unknown): string => (typeof value === 'string' ? value : '')
+const asText = (value: unknown): string => (typeof value === 'string' ? value : '')
 
 interface Page {
   title: string
   body: string
 }
 
-function shown(c: Context, status: 200 | 403 | 404 | 422, language: Language, page: Page): Response {
+function sendPage(c: Context, status: 200 | 403 | 404 | 422, language: Language, page: Page): Response {
   return c.body(plainPage({ language, ...page }), status, { ...plainPageHeaders, 'referrer-policy': 'no-referrer' })
 }
 
-function gone(c: Context): Response {
+function sendGonePage(c: Context): Response {
   const language = spoken(...acceptLanguage(c.req.header('accept-language'))) ?? 'en'
-  const say = words[language]
-  return shown(c, 404, language, { title: say.requestGone, body: `<p>${escaped(say.requestGoneHint)}</p>` })
+  const say = texts[language]
+  return sendPage(c, 404, language, { title: say.requestGone, body: `<p>${escaped(say.requestGoneHint)}</p>` })
 }
 
-function form(asked: SecretRequest, fault?: string): Page {
-  const say = words[asked.language]
-  const { job, step = '' } = asked
+function formPage(request: SecretRequest, fault?: string): Page {
+  const say = texts[request.language]
+  const { job, step = '' } = request
+
   const lines = [
     fault === undefined ? '' : `<p role="alert">${escaped(fault)}</p>`,
-    `<p>${escaped(fill(say.handOverAsk, { label: asked.label }))}</p>`,
+    `<p>${escaped(fill(say.handOverAsk, { label: request.label }))}</p>`,
     job === undefined ? '' : `<p>${escaped(fill(say.handOverJob, { job, step }))}</p>`,
     `<p>${escaped(say.handOverNote)}</p>`,
     '<form method="post" autocomplete="off">',

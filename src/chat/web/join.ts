@@ -56,7 +56,7 @@ const texts: Bilingual<typeof en> = {
   },
 }
 
-const statuses = {
+const statusByRefusal = {
   'wrong-pin': 403,
   'bad-name': 400,
   'name-taken': 409,
@@ -71,21 +71,29 @@ const wrongPinsPerMinute = 10
 export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | undefined): Hono {
   const app = new Hono()
   const admitFrom = limitWrongPins(admit)
-  app.get('/', async (c, next) => ((await sessions.who(sessionCookie(c, publicUrl))) ? next() : c.redirect('join')))
-  app.get('/join', (c) => c.body(joinPage(languageOf(c), '', ''), 200, formHeaders))
-  app.get('/teach', (c) => c.body(teachPage(languageOf(c), c.req.query('key') ?? ''), 200, formHeaders))
+
+  app.get('/', async (c, next) => {
+    const session = await sessions.who(sessionCookie(c, publicUrl))
+    return session ? next() : c.redirect('join')
+  })
+  app.get('/join', (c) => c.body(joinPage(chooseLanguage(c), '', ''), 200, formHeaders))
+  app.get('/teach', (c) => c.body(teachPage(chooseLanguage(c), c.req.query('key') ?? ''), 200, formHeaders))
+
   app.post('/join', async (c) => {
     const { name = '', pin = '' } = await c.req.parseBody()
-    const language = languageOf(c)
+    const language = chooseLanguage(c)
     const applicant = { name: String(name), pin: String(pin), language }
+
     const admission = await admitFrom(getConnInfo(c).remote.address ?? '', applicant)
     if ('refused' in admission) {
       const alert = `<p role="alert">${fill(texts[language].refusals[admission.refused], admission)}</p>`
-      return c.body(joinPage(language, applicant.name, alert), statuses[admission.refused], formHeaders)
+      return c.body(joinPage(language, applicant.name, alert), statusByRefusal[admission.refused], formHeaders)
     }
+
     setSessionCookie(c, await sessions.open(admission.identity), publicUrl)
     return c.redirect(`./?language=${language}`, 303)
   })
+
   return app
 }
 
@@ -93,20 +101,23 @@ export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | 
 function limitWrongPins(admit: Admit): (address: string, applicant: Applicant) => Promise<Admission> {
   const wrongCounts = new Map<string, number>()
   let countedSinceMs = 0
+
   return async (address, applicant) => {
     if (Date.now() - countedSinceMs > 60_000) {
       wrongCounts.clear()
       countedSinceMs = Date.now()
     }
+
     const wrongCount = wrongCounts.get(address) ?? 0
     if (wrongCount >= wrongPinsPerMinute) return { refused: 'too-many-tries' }
+
     const admission = await admit(applicant)
     if ('refused' in admission && admission.refused === 'wrong-pin') wrongCounts.set(address, wrongCount + 1)
     return admission
   }
 }
 
-const languageOf = (c: Context): Language => spoken(c.req.query('language'), ...localesOf(c)) ?? 'en'
+const chooseLanguage = (c: Context): Language => spoken(c.req.query('language'), ...localesOf(c)) ?? 'en'
 
 function joinPage(language: Language, name: string, alertHtml: string): string {
   const say = texts[language]

@@ -20,8 +20,8 @@ interface Visible {
 }
 
 /**
- * The messages that have changed after `seq`, as far as `identity` may read them; undefined: everybody may. Without a role in
- * the channel people read what they have typed there and its answers, so that `whoami` and `help` work.
+ * Reads the messages that have changed after `seq`, as far as `identity` may see them. Without sign-in there is no identity, and all
+ * are visible. People without a role in the channel see what they have typed there and its answers, so that `whoami` and `help` work.
  * @throws ApiFault `no-role` if that is nothing
  */
 export async function readVisible(
@@ -31,16 +31,19 @@ export async function readVisible(
   { channels, mayRead, cardOf, nameOf }: ReadPorts,
 ): Promise<Visible> {
   const changed = await channels.after(channel, seq)
-  const isForAll = identity === undefined || (await mayRead(identity, channel))
-  const typed = isForAll ? [] : (await channels.after(channel, 0)).filter(({ author }) => author === identity)
-  if (!isForAll && typed.length === 0) throw new ApiFault('no-role', { identity, channel })
-  const own = new Set(typed.flatMap(({ id }) => [id, cardOf(id)]))
+
+  const mayReadAll = identity === undefined || (await mayRead(identity, channel))
+  const ownLines = mayReadAll ? [] : (await channels.after(channel, 0)).filter(({ author }) => author === identity)
+  if (!mayReadAll && ownLines.length === 0) throw new ApiFault('no-role', { identity, channel })
+
+  const ownIds = new Set(ownLines.flatMap(({ id }) => [id, cardOf(id)]))
   const messages = changed
     .filter(({ id, onlyTo }) => {
       if (onlyTo !== undefined && identity !== undefined) return onlyTo === identity
-      return isForAll || own.has(id)
+      return mayReadAll || ownIds.has(id)
     })
     .map(({ onlyTo: _, ...message }) => withAuthorName(withPlainTimes(message), nameOf?.(message.author)))
+
   return { messages, seq: changed.at(-1)?.seq ?? seq }
 }
 
