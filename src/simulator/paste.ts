@@ -1,4 +1,4 @@
-/** The shell lines that people paste on a node when others stay dead. Proxmox has no API for either. */
+/** Simulates the two shell lines with which people recover guests when other nodes stay offline. Proxmox has no API for either. */
 import { fail } from './fault.ts'
 import {
   clusterNodes,
@@ -10,8 +10,9 @@ import {
   seesOnline,
 } from './model.ts'
 
-const expectedLine = /^pvecm expected (\d+)$/
-const moveLine = /^mv \/etc\/pve\/nodes\/([\w-]+)\/(qemu-server|lxc)\/(\d+)\.conf \/etc\/pve\/nodes\/([\w-]+)\/\2\/$/
+const expectedVotesPattern = /^pvecm expected (\d+)$/
+const moveConfigPattern =
+  /^mv \/etc\/pve\/nodes\/([\w-]+)\/(qemu-server|lxc)\/(\d+)\.conf \/etc\/pve\/nodes\/([\w-]+)\/\2\/$/
 
 /**
  * Runs `pvecm expected N`, or the `mv` of a guest's configuration to another node.
@@ -20,20 +21,21 @@ const moveLine = /^mv \/etc\/pve\/nodes\/([\w-]+)\/(qemu-server|lxc)\/(\d+)\.con
 export function pasteLine(sim: SimCluster, node: SimNode, line: string): void {
   if (node.power !== 'on') throw fail(`${node.name} is not running`)
 
-  const [, voteCount] = expectedLine.exec(line.trim()) ?? []
+  const [, voteCount] = expectedVotesPattern.exec(line.trim()) ?? []
   if (voteCount !== undefined) {
     setExpectedVotes(sim, node, Number(voteCount))
     return
   }
 
-  const [, source, folder, vmid, target] = moveLine.exec(line.trim()) ?? []
+  const [, source, folder, vmid, target] = moveConfigPattern.exec(line.trim()) ?? []
   if (target === undefined) throw fail('only `pvecm expected N` and the `mv` of a guest configuration are simulated')
+
   const guest = node.config.guests.get(Number(vmid))
   const type = folder === 'lxc' ? 'lxc' : 'qemu'
-  if (!guest || guest.node !== source || guest.type !== type || !nodeByName(sim, target)) {
-    throw fail('mv: No such file or directory')
-  }
+  const sourceExists = guest !== undefined && guest.node === source && guest.type === type
+  if (!sourceExists || !nodeByName(sim, target)) throw fail('mv: No such file or directory')
   if (!isQuorate(sim, node)) throw fail('mv: Permission denied')
+
   guest.node = target
 }
 
@@ -51,6 +53,7 @@ export function countVotes(sim: SimCluster, node: SimNode): { present: number; c
 function setExpectedVotes(sim: SimCluster, node: SimNode, voteCount: number): void {
   if (!node.config.corosync) throw fail('Cannot initialize CMAP service')
   if (voteCount < countVotes(sim, node).present) throw fail('Unable to set expected votes: CS_ERR_INVALID_PARAM')
+
   const nodes = clusterNodes(sim, node)
   for (const other of nodes) if (seesOnline(node, other)) other.expectedVotes = voteCount
 
@@ -63,9 +66,11 @@ function setExpectedVotes(sim: SimCluster, node: SimNode, voteCount: number): vo
       const raised = Math.max(holder.expectedVotes ?? 0, countVotes(sim, holder).present)
       for (const other of nodes) if (seesOnline(holder, other)) other.expectedVotes = raised
     }
+
     if (nodes.every((other) => seesOnline(node, other))) forgetExpectedVotes(sim, node)
     if (nodes.every(({ expectedVotes }) => expectedVotes === undefined)) sim.listeners.delete(followMembership)
   }
+
   sim.listeners.add(followMembership)
 }
 

@@ -23,11 +23,11 @@ function isNodeIdle(node: SimNode): boolean {
   return node.member === (isRunning(node) && node.network === 'up')
 }
 
-const longestSettleSeconds = 3600
+const maxSettleSeconds = 3600
 
 /** Jumps ahead until the cluster is idle, by an hour at most. */
 export async function settle(cluster: SimCluster): Promise<void> {
-  for (let seconds = 0; seconds < longestSettleSeconds && !isIdle(cluster); seconds++) await cluster.clock.advance(1)
+  for (let seconds = 0; seconds < maxSettleSeconds && !isIdle(cluster); seconds++) await cluster.clock.advance(1)
 }
 
 /** V8's format keeps maps, and objects that several nodes share. The cluster must be idle. */
@@ -42,17 +42,21 @@ const haStartSeconds = 30
 /** Starts a saved cluster on free ports. @throws Error if the bytes are no saved cluster */
 export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
   const { seed, ca, nowSeconds, data } = deserialize(bytes) as SavedCluster
+
   const fill = (cluster: SimCluster): void => {
     // The same sequence of random numbers would give new guests the MAC addresses of existing ones.
     Object.assign(cluster, data, { random: createRandom(randomInt(2 ** 31)) })
     // A clock that ran fast is ahead of real time and must not go back. It has no timers yet, so it jumps at once.
     void cluster.clock.advance(Math.max(0, nowSeconds - cluster.clock.now()))
   }
+
   const scenario = { name: data.scenario, hosts: data.nodes, fill }
   const sim = await startSim({ ...(await sideBySide()), seed, pve: data.pve.version, scenario })
   sim.ca = ca
+
   // Every server listens at first. This event closes those of the nodes that are off.
   for (const node of data.nodes) if (!isRunning(node)) emit(sim.cluster, { kind: 'power', node })
+
   await sim.cluster.clock.advance(haStartSeconds)
   return sim
 }

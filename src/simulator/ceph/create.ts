@@ -37,6 +37,7 @@ export function addOsd(place: NodeContext, ceph: Ceph, disk: DiskDevice): Osd {
   const takenIds = new Set(ceph.osds.map(({ id }) => id))
   let id = 0
   while (takenIds.has(id)) id++
+
   const osd: Osd = {
     ...newDaemon(place, String(id)),
     id,
@@ -48,13 +49,17 @@ export function addOsd(place: NodeContext, ceph: Ceph, disk: DiskDevice): Osd {
     placement: 'in',
     latencyMs: 2,
   }
+
   disk.used = 'LVM'
   disk.osdId = id
   ceph.osds.push(osd)
   ceph.osds.sort((a, b) => a.id - b.id)
+
   // The manager makes a pool for itself as soon as there are enough OSDs.
-  if (ceph.osds.length >= ceph.defaultSize && !ceph.pools.some(({ name }) => name === '.mgr')) {
-    addPool(place.sim, ceph, '.mgr', 1).application = 'mgr'
+  const hasManagerPool = ceph.pools.some(({ name }) => name === '.mgr')
+  if (ceph.osds.length >= ceph.defaultSize && !hasManagerPool) {
+    const pool = addPool(place.sim, ceph, '.mgr', 1)
+    pool.application = 'mgr'
   }
   return osd
 }
@@ -62,6 +67,7 @@ export function addOsd(place: NodeContext, ceph: Ceph, disk: DiskDevice): Osd {
 export function removeOsd(ceph: Ceph, osd: Osd): void {
   const isOther = (other: Osd): boolean => other !== osd
   ceph.osds = ceph.osds.filter(isOther)
+
   for (const { group } of allGroups(ceph)) {
     group.holders = group.holders.filter(isOther)
     group.outdated = group.outdated.filter(isOther)
@@ -69,8 +75,9 @@ export function removeOsd(ceph: Ceph, osd: Osd): void {
 }
 
 export function addPool(sim: SimCluster, ceph: Ceph, name: string, groupCount: number): CephPool {
+  ceph.lastPoolId++
   const pool: CephPool = {
-    id: ++ceph.lastPoolId,
+    id: ceph.lastPoolId,
     name,
     size: ceph.defaultSize,
     minSize: ceph.defaultMinSize,
@@ -81,12 +88,13 @@ export function addPool(sim: SimCluster, ceph: Ceph, name: string, groupCount: n
     backing: { total: 0, baseUsed: 0, volumes: [] },
   }
   setGroupCount(pool, groupCount)
+
   ceph.pools.push(pool)
   sim.shared.set(`ceph:${name}`, pool.backing)
   return pool
 }
 
-/** A group that is split off starts on the OSDs of its parent. */
+/** Sets the number of placement groups. A group that is split off starts on the OSDs of its parent. */
 export function setGroupCount(pool: CephPool, groupCount: number): void {
   const parents = pool.groups
   pool.groups = Array.from({ length: groupCount }, (_, index) => {

@@ -16,19 +16,23 @@ const MISSED_WRITES_RATIO = 0.05
 
 export function recover(ceph: Ceph, seconds: number): void {
   let budgetBytes = seconds * ceph.recoveryBytesPerSecond
+
+  // The groups with the fewest copies come first.
   const waiting = allGroups(ceph)
     .filter(({ group }) => nextReceiver(group))
     .sort((a, b) => actingOsds(a.group).length - actingOsds(b.group).length)
+
   ceph.isRecovering = false
   for (const { pool, group } of waiting) {
     for (let osd = nextReceiver(group); osd && canCopy(ceph, pool, group, osd); osd = nextReceiver(group)) {
-      const leftBytes = Math.max(0, bytesToCopy(pool, group, osd) - group.copiedBytes)
-      if (leftBytes > budgetBytes) {
+      const remainingBytes = Math.max(0, bytesToCopy(pool, group, osd) - group.copiedBytes)
+      if (remainingBytes > budgetBytes) {
         group.copiedBytes += budgetBytes
         ceph.isRecovering = true
         return
       }
-      budgetBytes -= leftBytes
+
+      budgetBytes -= remainingBytes
       finishCopy(pool, group, osd)
     }
   }
@@ -58,16 +62,19 @@ export function stateOfGroup(ceph: Ceph, pool: CephPool, group: PlacementGroup):
   if (!group.isCreated) return 'unknown'
   if (group.holders.length === 0) return 'incomplete'
   if (actingOsds(group).length === 0) return 'down'
-  const states = copyStates(ceph, pool, group)
+
+  const states = listCopyStates(ceph, pool, group)
   if (missingCopyCount(pool, group) > 0) states.unshift('undersized', 'degraded')
   if (states.length === 0) states.push('clean')
   if (misplacedCopyCount(group) > 0 && !states.includes('remapped')) states.push('remapped')
+
   return isActive(pool, group) ? `active+${states.join('+')}` : `${states.join('+')}+peered`
 }
 
-function copyStates(ceph: Ceph, pool: CephPool, group: PlacementGroup): string[] {
+function listCopyStates(ceph: Ceph, pool: CephPool, group: PlacementGroup): string[] {
   const osd = nextReceiver(group)
   if (!osd) return []
+
   const hasBegun = group.copiedBytes > 0
   if (group.outdated.includes(osd)) return [hasBegun ? 'recovering' : 'recovery_wait']
   if (!hasRoomForGroup(ceph, pool, osd)) return ['remapped', 'backfill_toofull']

@@ -11,23 +11,32 @@ export function addCeph(sim: SimCluster): Ceph {
   const { config, ip } = sim.nodes[0]!
   const network = ip.replace(/\d+$/, '0/24')
   const ceph = { ...newCeph(sim), publicNetwork: network, clusterNetwork: network }
+
   for (const node of sim.nodes.slice(0, 3)) {
     ceph.monitors.push({ ...newDaemon({ sim, node }, node.name), address: node.ip, membership: 'member' })
     ceph.quorum.push(node.name)
     ceph.managers.push(newDaemon({ sim, node }, node.name))
   }
+
   for (const node of sim.nodes) {
     installCeph(node, sim.pve.version === '7.2' ? 'pacific' : 'squid')
     const freeDisks = node.hardware.disks.filter(({ used }) => used === '')
-    for (const disk of freeDisks) addOsd({ sim, node }, ceph, disk).commandAt = node.bootedAt
+    for (const disk of freeDisks) {
+      // The OSD has run since its node booted, so it is up at once.
+      const osd = addOsd({ sim, node }, ceph, disk)
+      osd.commandAt = node.bootedAt
+    }
   }
-  config.storages.set('vms', storageFor(addPool(sim, ceph, 'vms', IDEAL_GROUP_COUNT)))
+
+  const pool = addPool(sim, ceph, 'vms', IDEAL_GROUP_COUNT)
+  config.storages.set('vms', storageFor(pool))
+
   config.ceph = ceph
   runCeph(sim)
   return ceph
 }
 
-/** A VM under HA on each node, with its disk on Ceph. */
+/** Adds a VM under HA on each node, with its disk on Ceph. */
 export function addCephGuests(sim: SimCluster): void {
   for (const [index, name] of ['web', 'db', 'files'].entries()) {
     const vmid = 100 + index

@@ -14,7 +14,7 @@ export type ShutdownPolicy = 'conditional' | 'freeze' | 'failover' | 'migrate'
 export interface HaSettings {
   shutdownPolicy: ShutdownPolicy
   rebalanceOnStart: boolean
-  /** The scheduler `static` or `dynamic`: the load of a node. Absent: `basic`, which counts services. */
+  /** The schedulers `static` and `dynamic` compare nodes by this load. Without it, `basic` counts their services. */
   loadOf?: (node: string) => number
 }
 
@@ -35,7 +35,7 @@ export interface HaEnvironment {
   /** The nodes of corosync.conf, and whether this node sees them online. */
   members(): Map<string, boolean>
 
-  /** Takes or renews the lock of the master. False without quorum or while another node has it. */
+  /** Takes or renews the lock of the master. That fails without quorum, and while another node has it. */
   takeManagerLock(): boolean
   releaseManagerLock(): void
   /** An LRM renews its own agent lock. The master can take that of a node only when the node is dead. */

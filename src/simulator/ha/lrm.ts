@@ -19,7 +19,7 @@ const IDLE_ROUNDS = 60
 export interface Lrm {
   readonly state: LrmState
   readonly mode: LrmMode
-  /** False when the daemon has ended, which takes some rounds after `leave`. */
+  /** Runs one round, and returns whether the daemon still runs. It ends some rounds after `leave`. */
   round(): boolean
   leave(how: Leave): void
 }
@@ -62,13 +62,16 @@ export function createLrm(env: HaEnvironment): Lrm {
 
   function updateState() {
     if (state === 'wait_for_agent_lock' || state === 'lost_agent_lock') {
-      if (!mayWork() || mode === 'disarm' || !hasServices() || !env.takeAgentLock(env.node)) return
+      const wantsLock = mayWork() && mode !== 'disarm' && hasServices()
+      if (!wantsLock || !env.takeAgentLock(env.node)) return
       enter(mode === 'maintenance' ? 'maintenance' : 'active')
     }
+
     if (state === 'active' && mode === 'maintenance') enter('maintenance')
     if (state === 'maintenance' && isIdle() && mode !== 'active') {
       return mode === 'maintenance' ? releaseLock() : releaseAndWait()
     }
+
     if (!mayWork() || !env.takeAgentLock(env.node)) return enter('lost_agent_lock')
     if (state === 'maintenance' && mode !== 'maintenance') enter('active')
     processServices()
@@ -76,9 +79,11 @@ export function createLrm(env: HaEnvironment): Lrm {
 
   function processServices() {
     env.touchWatchdog('lrm')
+
     const isEnding = leaving !== undefined && mode !== 'maintenance'
     if (isEnding || mode === 'disarm') work.proceed()
     else work.round(ownServices())
+
     idleRounds = isIdle() ? idleRounds + 1 : 0
     if (idleRounds >= IDLE_ROUNDS || (mode === 'disarm' && work.open() === 0)) releaseAndWait()
   }
@@ -110,6 +115,7 @@ export function createLrm(env: HaEnvironment): Lrm {
       updateState()
       writeStatus()
       if (!canEnd()) return true
+
       releaseLock()
       env.log('info', 'server stopped')
       return false
@@ -117,15 +123,18 @@ export function createLrm(env: HaEnvironment): Lrm {
     leave(how) {
       leaving = how
       const { shutdownPolicy } = env.settings()
-      if (!isMaintenanceRequested(env.config().manager, env.node)) mode = modeFor(how, shutdownPolicy)
-      if (how !== 'restart' && mode !== 'maintenance') for (const [sid] of ownServices()) work.stop(sid)
+      if (!isMaintenanceRequested(env.config().manager, env.node)) mode = chooseShutdownMode(how, shutdownPolicy)
+
+      const stopsServices = how !== 'restart' && mode !== 'maintenance'
+      if (stopsServices) for (const [sid] of ownServices()) work.stop(sid)
+
       const status = env.config().lrm.get(env.node)
       if (env.quorate() && status) env.config().lrm.set(env.node, { ...status, mode })
     },
   }
 }
 
-function modeFor(how: Leave, policy: ShutdownPolicy): LrmMode {
+function chooseShutdownMode(how: Leave, policy: ShutdownPolicy): LrmMode {
   if (how === 'restart') return 'restart'
   if (policy === 'migrate') return 'maintenance'
   if (policy === 'freeze') return 'restart'
@@ -133,8 +142,8 @@ function modeFor(how: Leave, policy: ShutdownPolicy): LrmMode {
   return how === 'reboot' ? 'restart' : 'shutdown'
 }
 
-const INACTIVE = new Set(['stopped', 'freeze', 'error'])
+const INACTIVE_STATES = new Set(['stopped', 'freeze', 'error'])
 
 /** Whether the LRM of the node has work with a service, which is on the node or moves to it. */
 export const needsAgent = ({ state, node, target }: HaService, here: string) =>
-  !INACTIVE.has(state) && (node === here || target === here)
+  !INACTIVE_STATES.has(state) && (node === here || target === here)

@@ -9,23 +9,23 @@ import { isTaskRunning, type TaskHandle } from '../tasks.ts'
 import { type Console, runCephInstall, runShell, runUpgrade } from './programs.ts'
 
 export const routes: Routes = {
-  'POST /nodes/{node}/termproxy': termproxy,
+  'POST /nodes/{node}/termproxy': openTerminal,
   'GET /nodes/{node}/vncwebsocket': (ctx) => {
-    if (!waitingOn(ctx.entry).has(ctx.str('vncticket')))
+    if (!getWaitingTerminals(ctx.entry).has(ctx.str('vncticket')))
       throw new PveFault(401, 'permission denied - invalid PVEVNC ticket')
     return { port: ctx.str('port') }
   },
 }
 
 const FIRST_PORT = 5900
-/** Real time, since a client does not connect faster when the simulation runs faster. */
-const CONNECT_MS = 10_000
+/** This is real time, since a client does not connect faster when the simulation runs faster. */
+const CONNECT_TIMEOUT_MS = 10_000
 
 /** The terminals that wait for their client, by ticket. */
 type Waiting = Map<string, (socket: WebSocket) => void>
 const waitingByNode = new WeakMap<SimNode, Waiting>()
 
-function waitingOn(node: SimNode): Waiting {
+function getWaitingTerminals(node: SimNode): Waiting {
   const waiting: Waiting = waitingByNode.get(node) ?? new Map()
   waitingByNode.set(node, waiting)
   return waiting
@@ -33,26 +33,30 @@ function waitingOn(node: SimNode): Waiting {
 
 export function connectTerminal(node: SimNode, ticket: string, socket: WebSocket): void {
   socket.on('error', () => socket.terminate())
-  const accept = waitingOn(node).get(ticket)
+
+  const accept = getWaitingTerminals(node).get(ticket)
   if (accept) accept(socket)
   else socket.terminate()
 }
 
-function termproxy(ctx: Context): Json {
+function openTerminal(ctx: Context): Json {
   const user = authId(ctx.auth)
   const ticket = `PVEVNC:${ctx.sim.random.hex(8)}::${Buffer.from(ctx.sim.random.hex(128), 'hex').toString('base64')}`
   const port = FIRST_PORT + ctx.entry.tasks.filter((task) => task.type === 'vncshell' && isTaskRunning(task)).length
+
   const upid = ctx.task('vncshell', '', async (task) => {
     const socket = await waitForClient(task, ticket, port)
     task.log('client connection: 127.0.0.1:42522')
+
     serve(ctx, socket, `${user}:${ticket}\n`).catch(() => socket.terminate())
     await once(socket, 'close', { signal: task.signal }).finally(() => socket.terminate())
   })
+
   return { user, ticket, port: String(port), upid }
 }
 
 function waitForClient(task: TaskHandle, ticket: string, port: number): Promise<WebSocket> {
-  const waiting = waitingOn(task.node)
+  const waiting = getWaitingTerminals(task.node)
   return new Promise<WebSocket>((resolve, reject) => {
     const timer = setTimeout(() => {
       task.log('failed waiting for client: timed out')
@@ -61,7 +65,8 @@ function waitForClient(task: TaskHandle, ticket: string, port: number): Promise<
           `command '/usr/bin/termproxy ${port} --path /nodes/${task.node.name} --perm Sys.Console' failed: exit code 1`,
         ),
       )
-    }, CONNECT_MS).unref()
+    }, CONNECT_TIMEOUT_MS).unref()
+
     waiting.set(ticket, (socket) => {
       clearTimeout(timer)
       resolve(socket)
@@ -73,14 +78,16 @@ function waitForClient(task: TaskHandle, ticket: string, port: number): Promise<
 async function serve(ctx: Context, socket: WebSocket, loginLine: string): Promise<void> {
   const frames = on(socket, 'message', { close: ['close'] })
   const print = (text: string): void => socket.send(Buffer.from(text.replaceAll('\n', '\r\n')))
+
   async function readFrame(): Promise<string> {
     const { done, value } = await frames.next()
     if (done) throw new Error('the client has disconnected')
     return String(value[0])
   }
+
   async function readLine(): Promise<string> {
     let line = ''
-    // Other frames are pings and changes of the size.
+    // Typed text comes in frames of the form `0:LENGTH:TEXT`. Other frames are pings and changes of the size.
     while (!line.endsWith('\n')) line += /^0:\d+:(.*)$/s.exec(await readFrame())?.[1] ?? ''
     print(line)
     return line.trim()
@@ -88,9 +95,11 @@ async function serve(ctx: Context, socket: WebSocket, loginLine: string): Promis
 
   if ((await readFrame()) !== loginLine) return socket.terminate()
   print('OK')
+
   const node = clusterNodes(ctx.sim, ctx.entry).find(({ name }) => name === ctx.str('node'))
   if (!node || (node !== ctx.entry && !reaches(ctx.entry, node))) return socket.terminate()
   if (!ctx.isRoot) return print(`${node.name} login: `)
+
   const tty: Console = { sim: ctx.sim, node, print, readLine }
   if (ctx.params.cmd === 'upgrade') return runUpgrade(tty)
   if (ctx.params.cmd === 'ceph_install') return runCephInstall(tty, ctx.optStr('cmd-opts')?.split('\0') ?? [])

@@ -15,18 +15,19 @@ import { deviceName, eraseDisk, requireDisk } from '../storage/disks.ts'
 import { addressesIn, configuredCeph, connect, connectToManager, versionKeys } from './ceph-access.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/ceph/osd': tree,
-  'POST /nodes/{node}/ceph/osd': create,
-  'DELETE /nodes/{node}/ceph/osd/{osdid}': destroy,
-  'GET /nodes/{node}/ceph/osd/{osdid}/metadata': metadata,
-  'POST /nodes/{node}/ceph/osd/{osdid}/in': (ctx) => mark(ctx, 'in'),
-  'POST /nodes/{node}/ceph/osd/{osdid}/out': (ctx) => mark(ctx, 'out'),
+  'GET /nodes/{node}/ceph/osd': showTree,
+  'POST /nodes/{node}/ceph/osd': createOsd,
+  'DELETE /nodes/{node}/ceph/osd/{osdid}': destroyOsd,
+  'GET /nodes/{node}/ceph/osd/{osdid}/metadata': showMetadata,
+  'POST /nodes/{node}/ceph/osd/{osdid}/in': (ctx) => markOsd(ctx, 'in'),
+  'POST /nodes/{node}/ceph/osd/{osdid}/out': (ctx) => markOsd(ctx, 'out'),
 }
 
 const findOsd = (ctx: Context, { osds }: Ceph): Osd | undefined => osds.find(({ id }) => id === ctx.optNum('osdid'))
 
-async function tree(ctx: Context): Promise<Json> {
+async function showTree(ctx: Context): Promise<Json> {
   const ceph = await connectToManager(ctx)
+
   function showBucket({ id, type, name, buckets, osds }: BucketTree): Json {
     const children = buckets.map(showBucket)
     for (const osd of osds) {
@@ -35,6 +36,7 @@ async function tree(ctx: Context): Promise<Json> {
       if (type === 'host') row.host = name
       children.push(row)
     }
+
     const bucket = { id: String(id), type, name, leaf: 0, reweight: -1, pgs: 0 }
     return children.length > 0 ? { ...bucket, children } : bucket
   }
@@ -58,15 +60,17 @@ const showOsd = ({ sim }: Context, ceph: Ceph, osd: Osd): Record<string, Json> =
   osdtype: 'bluestore',
   pgs: osd.isUp ? sum(ceph.pools.map((pool) => groupCountOn(pool, osd))) : 0,
   ...versionKeys(sim, osd),
-  ...statistics(ceph, osd),
+  ...showStatistics(ceph, osd),
 })
 
 /** Proxmox shows 1 KiB for an OSD that reports no size, so that it need not divide by zero. */
-function statistics(ceph: Ceph, osd: Osd): Record<string, number> {
+function showStatistics(ceph: Ceph, osd: Osd): Record<string, number> {
   if (!osd.isUp && !isIn(osd)) return {}
   if (!osd.isUp || !isIn(osd))
     return { total_space: KIB, bytes_used: 0, percent_used: 0, commit_latency_ms: 0, apply_latency_ms: 0 }
+
   const usedBytes = usedBytesOf(ceph, osd)
+
   return {
     total_space: osd.sizeBytes,
     bytes_used: usedBytes,
@@ -76,10 +80,11 @@ function statistics(ceph: Ceph, osd: Osd): Record<string, number> {
   }
 }
 
-async function metadata(ctx: Context): Promise<Json> {
+async function showMetadata(ctx: Context): Promise<Json> {
   const osd = findOsd(ctx, await connect(ctx))
   if (!osd) throw fail(`error with 'osd metadata': mon_cmd failed - osd.${ctx.str('osdid')} does not exist`)
   if (osd.node !== ctx.node.name) throw fail(`OSD '${osd.id}' does not exists on host '${ctx.node.name}'`)
+
   return {
     osd: {
       id: osd.id,
@@ -100,7 +105,7 @@ async function metadata(ctx: Context): Promise<Json> {
   }
 }
 
-async function create(ctx: Context): Promise<string> {
+async function createOsd(ctx: Context): Promise<string> {
   const { clusterNetwork } = configuredCeph(ctx)
   checkOneDevice(ctx)
   if (addressesIn(ctx.node, clusterNetwork).length === 0) {
@@ -108,27 +113,32 @@ async function create(ctx: Context): Promise<string> {
       `No address from ceph cluster network (${clusterNetwork}) found on node '${ctx.node.name}'. Check your network config.`,
     )
   }
+
   const disk = requireUnusedDisk(ctx)
   const ceph = await connect(ctx)
+
   return ctx.task('cephcreateosd', deviceName(disk), async (task) => {
     task.log(`create OSD on ${disk.devpath} (bluestore)`)
     task.log(`wiping block device ${disk.devpath}`)
     await task.sleep(8)
+
     // Another task may have taken the disk meanwhile.
     eraseDisk(requireUnusedDisk(ctx))
     const osd = addOsd(ctx, ceph, disk)
     osd.deviceClass = ctx.optStr('crush-device-class') ?? osd.deviceClass
+
     task.log(`--> ceph-volume lvm activate successful for osd ID: ${osd.id}`)
     task.log(`--> ceph-volume lvm create successful for: ${disk.devpath}`)
   })
 }
 
 function checkOneDevice({ params }: Context): void {
-  const extra = ['db_dev', 'wal_dev', 'osds-per-device'].find((name) => name in params)
-  if (extra === undefined) return
-  if (extra !== 'osds-per-device' && 'osds-per-device' in params)
-    throw badParams({ [extra]: `cannot use 'osds-per-device' parameter with '${extra}'` })
-  throw new PveFault(501, `'${extra}' is not simulated`)
+  const unsupported = ['db_dev', 'wal_dev', 'osds-per-device'].find((name) => name in params)
+  if (unsupported === undefined) return
+
+  if (unsupported !== 'osds-per-device' && 'osds-per-device' in params)
+    throw badParams({ [unsupported]: `cannot use 'osds-per-device' parameter with '${unsupported}'` })
+  throw new PveFault(501, `'${unsupported}' is not simulated`)
 }
 
 function requireUnusedDisk(ctx: Context): DiskDevice {
@@ -137,19 +147,21 @@ function requireUnusedDisk(ctx: Context): DiskDevice {
   return disk
 }
 
-async function mark(ctx: Context, placement: 'in' | 'out'): Promise<void> {
+async function markOsd(ctx: Context, placement: 'in' | 'out'): Promise<void> {
   const ceph = await connect(ctx)
   const osd = findOsd(ctx, ceph)
   if (!osd) throw fail(`no such OSD '${ctx.str('osdid')}'`)
+
   osd.placement = placement
   updateCeph(ctx.sim, ceph)
 }
 
-/** Like Proxmox, this destroys the last copy of data without a word. */
-async function destroy(ctx: Context): Promise<string> {
+/** Like Proxmox, this destroys the last copy of data without a warning. */
+async function destroyOsd(ctx: Context): Promise<string> {
   const ceph = await connect(ctx)
   const osd = findOsd(ctx, ceph)
   const name = `osd.${ctx.str('osdid')}`
+
   // Proxmox goes by the CRUSH tree here, not by the machine.
   const parent = osd && bucketsOf(osd).at(-1)
   if (!osd || parent?.type !== 'host' || parent.name !== ctx.node.name) {
@@ -159,12 +171,15 @@ async function destroy(ctx: Context): Promise<string> {
   }
   if (isIn(osd)) throw fail('osd is in use (in == 1)')
   if (osd.isUp) throw fail('osd is still running (up == 1)')
+
   return ctx.task('cephdestroyosd', name, async (task) => {
     task.log(`destroy OSD ${name}`)
     await task.sleep(3)
+
     task.log(`Remove ${name} from the CRUSH map`)
     removeOsd(ceph, osd)
     updateCeph(ctx.sim, ceph)
+
     if (!ctx.flag('cleanup')) return
     const disk = diskOf(ctx.sim, osd)
     if (disk && !disk.failsWipe) eraseDisk(disk)

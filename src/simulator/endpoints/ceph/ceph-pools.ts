@@ -15,21 +15,21 @@ import type { Worker } from '../../tasks.ts'
 import { configuredCeph, connect } from './ceph-access.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/ceph/pool': list,
-  'POST /nodes/{node}/ceph/pool': create,
-  'PUT /nodes/{node}/ceph/pool/{name}': change,
-  'DELETE /nodes/{node}/ceph/pool/{name}': destroy,
+  'GET /nodes/{node}/ceph/pool': listPools,
+  'POST /nodes/{node}/ceph/pool': createPool,
+  'PUT /nodes/{node}/ceph/pool/{name}': updatePool,
+  'DELETE /nodes/{node}/ceph/pool/{name}': destroyPool,
 }
 
 const MAX_GROUPS_PER_OSD = 250
 const DEFAULTS = { size: 3, min_size: 2, pg_num: 128, application: 'rbd', pg_autoscale_mode: 'warn' }
 
-async function list(ctx: Context): Promise<Json> {
+async function listPools(ctx: Context): Promise<Json> {
   const ceph = await connect(ctx)
-  return ceph.pools.map((pool) => show(ceph, pool))
+  return ceph.pools.map((pool) => showPool(ceph, pool))
 }
 
-const show = (ceph: Ceph, pool: CephPool): Json => ({
+const showPool = (ceph: Ceph, pool: CephPool): Json => ({
   pool: pool.id,
   pool_name: pool.name,
   type: pool.dataChunkCount === undefined ? 'replicated' : 'erasure',
@@ -42,29 +42,31 @@ const show = (ceph: Ceph, pool: CephPool): Json => ({
   crush_rule_name: ruleOf(pool).name,
   application_metadata: { [pool.application]: {} },
   bytes_used: usedOn(pool.backing) * rawRateOf(pool),
-  // Despite its name it goes from 0 to 1.
+  // Despite its name, this goes from 0 to 1.
   percent_used: usedOn(pool.backing) / Math.max(1, pool.backing.total),
 })
 
 function requirePool({ pools }: Ceph, name: string): CephPool {
-  const pool = pools.find((one) => one.name === name)
+  const pool = pools.find((other) => other.name === name)
   if (!pool) throw fail(`error with 'osd pool get': mon_cmd failed - unrecognized pool '${name}'`)
   return pool
 }
 
 /** For a pool that exists, this overwrites the settings and ends OK. */
-async function create(ctx: Context): Promise<string> {
+async function createPool(ctx: Context): Promise<string> {
   configuredCeph(ctx)
   const name = ctx.str('name')
   if ('erasure-coding' in ctx.params) throw new PveFault(501, "'erasure-coding' is not simulated")
+
   if (ctx.flag('add_storages')) {
     ctx.check('/storage', 'Datastore.Allocate')
     if (!/^[a-z][a-z0-9_.-]*[a-z0-9]$/i.test(name)) throw fail(`storage ID '${name}' contains illegal characters`)
   }
+
   const ceph = await connect(ctx)
   return ctx.task('cephcreatepool', name, async (task) => {
     await task.sleep(3)
-    const pool = ceph.pools.find((one) => one.name === name) ?? newPool(ctx, ceph)
+    const pool = ceph.pools.find((other) => other.name === name) ?? newPool(ctx, ceph)
     applySettings(task, pool, { ...DEFAULTS, ...ctx.params })
     updateCeph(ctx.sim, ceph)
     if (ctx.flag('add_storages')) await addStorage(ctx, pool)
@@ -76,6 +78,7 @@ function newPool(ctx: Context, ceph: Ceph): CephPool {
   const total = groupCount * ceph.defaultSize + sum(ceph.pools.map(({ groups, size }) => groups.length * size))
   const osdCount = Math.max(3, ceph.osds.filter(isIn).length)
   const limit = MAX_GROUPS_PER_OSD * osdCount
+
   if (total > limit) {
     throw fail(
       `error with 'osd pool create': mon_cmd failed -  pg_num ${groupCount} size ${ceph.defaultSize} would mean ${total} total pgs, ` +
@@ -96,15 +99,17 @@ function addStorage(ctx: Context, pool: CephPool): Promise<void> {
 
 /** A refused setting fails the task at its end. The pool stays, with the other settings applied. */
 function applySettings(task: Worker, pool: CephPool, settings: Params): void {
-  const refused: string[] = []
+  const refusedKeys: string[] = []
   for (const key of ['size', 'application', 'crush_rule', 'min_size', 'pg_autoscale_mode', 'pg_num']) {
     if (!(key in settings)) continue
+
     const value = String(settings[key])
     task.log(`pool ${pool.name}: applying ${key} = ${value}`)
     if (isAccepted(pool, key, value)) applySetting(pool, key, value)
-    else refused.push(key)
+    else refusedKeys.push(key)
   }
-  if (refused.length > 0) throw fail(`Could not set: ${refused.join(', ')}`)
+
+  if (refusedKeys.length > 0) throw fail(`Could not set: ${refusedKeys.join(', ')}`)
 }
 
 function isAccepted(pool: CephPool, key: string, value: string): boolean {
@@ -123,27 +128,31 @@ function applySetting(pool: CephPool, key: string, value: string): void {
   pool.minSize = Math.min(pool.minSize, pool.size)
 }
 
-function change(ctx: Context): string {
+function updatePool(ctx: Context): string {
   configuredCeph(ctx)
+
   const name = ctx.str('name')
   return ctx.task('cephsetpool', name, async (task) =>
     applySettings(task, requirePool(await connect(ctx), name), ctx.params),
   )
 }
 
-function destroy(ctx: Context): string {
+function destroyPool(ctx: Context): string {
   configuredCeph(ctx)
   if (ctx.flag('remove_storages')) ctx.check('/storage', 'Datastore.Allocate')
+
   const name = ctx.str('name')
   return ctx.task('cephdestroypool', name, async () => {
     const ceph = await connect(ctx)
     const pool = requirePool(ceph, name)
+
     const storages = [...ctx.config.storages.values()].filter(
       ({ type, options }) => type === 'rbd' && options.pool === name,
     )
     if (storages[0] && pool.backing.volumes.length > 0 && !ctx.flag('force')) {
       throw fail(`ceph pool '${name}' still in use by storage '${storages[0].storage}'`)
     }
+
     ceph.pools = ceph.pools.filter((other) => other !== pool)
     ctx.sim.shared.delete(`ceph:${name}`)
     if (ctx.flag('remove_storages')) for (const { storage } of storages) ctx.config.storages.delete(storage)

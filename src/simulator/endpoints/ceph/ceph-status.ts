@@ -14,25 +14,27 @@ import type { Context, Json, Routes } from '../../router.ts'
 import { connect, versionKeys } from './ceph-access.ts'
 
 export const routes: Routes = {
-  'GET /cluster/ceph/status': status,
-  'GET /nodes/{node}/ceph/status': status,
-  'GET /cluster/ceph/metadata': metadata,
+  'GET /cluster/ceph/status': showStatus,
+  'GET /nodes/{node}/ceph/status': showStatus,
+  'GET /cluster/ceph/metadata': showMetadata,
   'GET /nodes/{node}/ceph/crush': async (ctx) => showCrushMap(await connect(ctx)),
   'GET /nodes/{node}/ceph/releases': listReleases,
 }
 
 const MAX_DETAILS = 50
 
-async function status(ctx: Context): Promise<Json> {
+async function showStatus(ctx: Context): Promise<Json> {
   const ceph = await connect(ctx)
   const { fsid, osds, quorum } = ceph
+
   const mons = ceph.monitors
     .filter(({ membership }) => membership === 'member')
     .map(({ name, address }, rank) => ({ name, rank, addr: `${address}:6789/0` }))
   const [active, ...standbys] = listedManagers(ceph)
+
   return {
     fsid,
-    health: health(ceph),
+    health: showHealth(ceph),
     quorum: mons.filter(({ name }) => quorum.includes(name)).map(({ rank }) => rank),
     quorum_names: [...quorum],
     monmap: { fsid, mons },
@@ -51,16 +53,18 @@ async function status(ctx: Context): Promise<Json> {
   }
 }
 
-function health(ceph: Ceph): Json {
+function showHealth(ceph: Ceph): Json {
   const checks = healthChecks(ceph)
   const isMuted = (code: string): boolean => ceph.mutedChecks?.includes(code) ?? false
-  const audible = checks.filter(({ code }) => !isMuted(code))
-  const worst = audible.find(({ severity }) => severity === 'HEALTH_ERR') ?? audible[0]
+  const unmuted = checks.filter(({ code }) => !isMuted(code))
+  const worst = unmuted.find(({ severity }) => severity === 'HEALTH_ERR') ?? unmuted[0]
+
   const entries = checks.map(({ code, severity, message, details }) => {
     const detail = details.slice(0, MAX_DETAILS).map((line) => ({ message: line }))
     return [code, { severity, muted: isMuted(code), summary: { message, count: details.length }, detail }]
   })
   const mutes = checks.filter(({ code }) => isMuted(code)).map(({ code, message }) => ({ code, summary: message }))
+
   return { status: worst?.severity ?? 'HEALTH_OK', checks: Object.fromEntries(entries), mutes }
 }
 
@@ -99,9 +103,11 @@ function recoveryFigures(ceph: Ceph): Record<string, number> {
     figures[`${kind}_total`] = copies.total
     figures[`${kind}_ratio`] = copies[kind] / copies.total
   }
+
   const groups = allGroups(ceph)
   const inactiveCount = groups.filter(({ pool, group }) => !isActive(pool, group)).length
   if (inactiveCount > 0) figures.inactive_pgs_ratio = inactiveCount / groups.length
+
   if (ceph.isRecovering) {
     figures.recovering_bytes_per_sec = ceph.recoveryBytesPerSecond
     figures.recovering_objects_per_sec = Math.floor(ceph.recoveryBytesPerSecond / OBJECT_BYTES)
@@ -109,7 +115,7 @@ function recoveryFigures(ceph: Ceph): Record<string, number> {
   return figures
 }
 
-async function metadata(ctx: Context): Promise<Json> {
+async function showMetadata(ctx: Context): Promise<Json> {
   const node: Record<string, Json> = {}
   for (const { name, cephPackages } of clusterNodes(ctx.sim, ctx.node)) {
     // A node reports its version only while /etc/pve/ceph.conf exists.
@@ -117,7 +123,9 @@ async function metadata(ctx: Context): Promise<Json> {
     const { version } = cephPackages
     node[name] = { version: { str: version, parts: version.split('.') }, buildcommit: sha1Hex(version) }
   }
+
   if (ctx.optStr('scope') === 'versions') return { node }
+
   const { monitors, managers, osds } = await connect(ctx)
   const describe = (daemon: CephDaemon): Record<string, string> => ({
     hostname: daemon.node,
@@ -125,6 +133,7 @@ async function metadata(ctx: Context): Promise<Json> {
   })
   const byId = (daemons: CephDaemon[]): Json =>
     Object.fromEntries(daemons.map((daemon) => [`${daemon.name}@${daemon.node}`, describe(daemon)]))
+
   return {
     node,
     mon: byId(monitors),

@@ -9,55 +9,65 @@ import { isTaskRunning } from '../../tasks.ts'
 import { findGuest, requireRunning } from '../guests/guest-configs.ts'
 
 export const routes: Routes = {
-  'POST /nodes/{node}/qemu/{vmid}/monitor': monitor,
+  'POST /nodes/{node}/qemu/{vmid}/monitor': runMonitorCommand,
   'PUT /nodes/{node}/qemu/{vmid}/sendkey': (ctx) => void requireRunning(ctx, ctx.vmid),
-  'POST /nodes/{node}/qemu/{vmid}/vncproxy': vncproxy,
-  'POST /nodes/{node}/qemu/{vmid}/termproxy': termproxy,
+  'POST /nodes/{node}/qemu/{vmid}/vncproxy': openVncConsole,
+  'POST /nodes/{node}/qemu/{vmid}/termproxy': openSerialConsole,
 }
 
-function monitor(ctx: Context): Json {
+function runMonitorCommand(ctx: Context): Json {
   const { qmpstatus } = requireRunning(ctx, ctx.vmid)
   const command = ctx.str('command').trim()
+
   if (command === 'info status') return `VM status: ${qmpstatus}\r\n`
   if (command === 'info version') return '10.0.13\r\n'
   if (command === 'info name') return `${findGuest(ctx, ctx.vmid).keys.name ?? ''}\r\n`
+
   const [word = ''] = command.split(/\s+/)
   return word === 'info' ? 'Unknown info topic\r\n' : `unknown command: '${word}'\r\n`
 }
 
 const FIRST_PORT = 5900
 
-/** The user, a ticket and the next free display port of the node. */
-function consoleAccess({ auth, node, now, sim }: Context) {
-  const open = node.tasks.filter((task) => task.type === 'vncproxy' && isTaskRunning(task))
-  const time = Math.floor(now).toString(16).toUpperCase()
+/** Returns the user, a ticket and the next free display port of the node. */
+function issueConsoleTicket({ auth, node, now, sim }: Context) {
+  const openConsoles = node.tasks.filter((task) => task.type === 'vncproxy' && isTaskRunning(task))
+  const hexTime = Math.floor(now).toString(16).toUpperCase()
   const signature = Buffer.from(sim.random.hex(128), 'hex').toString('base64')
-  return { user: authId(auth), ticket: `PVEVNC:${time}::${signature}`, port: String(FIRST_PORT + open.length) }
+  return {
+    user: authId(auth),
+    ticket: `PVEVNC:${hexTime}::${signature}`,
+    port: String(FIRST_PORT + openConsoles.length),
+  }
 }
 
-function vncproxy(ctx: Context): Json {
+function openVncConsole(ctx: Context): Json {
   findGuest(ctx, ctx.vmid)
-  const access = consoleAccess(ctx)
+  const access = issueConsoleTicket(ctx)
+
   const upid = ctx.task('vncproxy', ctx.vmid, async (task) => {
     task.log(`starting vnc proxy ${task.upid}`)
     task.log(`launch command: /usr/bin/vncterm -port ${access.port}`)
     await task.sleep(10)
     throw fail('connection timed out')
   })
+
   const password = ctx.flag('generate-password') ? ctx.sim.random.password(8) : undefined
   return { ...access, upid, cert: ctx.node.certificate.pem, password }
 }
 
 /** A terminal needs a serial port in the configuration. */
-async function termproxy(ctx: Context): Promise<Json> {
+async function openSerialConsole(ctx: Context): Promise<Json> {
   const { keys } = findGuest(ctx, ctx.vmid)
-  const access = consoleAccess(ctx)
+  const access = issueConsoleTicket(ctx)
   const hasSerialPort = Object.keys(keys).some((key) => /^serial\d+$/.test(key))
+
   const upid = ctx.task('vncproxy', ctx.vmid, async (task) => {
     await task.sleep(hasSerialPort ? 10 : 5.5)
     throw fail(hasSerialPort ? 'connection timed out' : 'unable to find a serial interface')
   })
   if (hasSerialPort) return { ...access, upid }
+
   await ctx.sim.clock.pause(5.8)
   throw fail(`Timeout while waiting for port '${access.port}' to get ready!`)
 }
