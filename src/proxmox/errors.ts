@@ -1,3 +1,4 @@
+/** The errors of the Proxmox client. Each says whether the call may have changed something, and so whether it can be repeated. */
 import { Unavailable } from '../core/errors.ts'
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
@@ -48,14 +49,16 @@ export class PveError extends CallFailed implements Refusal {
   readonly mayHaveTakenEffect: boolean
 
   constructor(call: Call, { endpoint, status, reason, text, fields }: Refusal) {
-    const wrong = Object.entries(fields).map(([name, why]) => `${name}: ${why.trim()}`)
-    super(call, ` ${status}: ${text}${wrong.length > 0 ? ` (${wrong.join('; ')})` : ''}`)
+    const fieldErrors = Object.entries(fields).map(([name, why]) => `${name}: ${why.trim()}`)
+    super(call, ` ${status}: ${text}${fieldErrors.length > 0 ? ` (${fieldErrors.join('; ')})` : ''}`)
+
     this.endpoint = endpoint
     this.status = status
     this.reason = reason
     this.text = text
     this.fields = fields
-    this.mayHaveTakenEffect = call.method !== 'GET' && mayHaveArrived.has(status) && !notForwarded.test(reason)
+    this.mayHaveTakenEffect =
+      call.method !== 'GET' && mayHaveArrivedStatuses.has(status) && !notForwardedPattern.test(reason)
   }
 
   /** The node that answered had no answer from the node that the call is about (AnyEvent::HTTP's status 595 to 599). */
@@ -68,9 +71,9 @@ export class PveError extends CallFailed implements Refusal {
  * With these the call may have reached the responsible node. 502 to 504 are from gateways: some send 503 when a connection
  * breaks after the request. 595 is not here: the node could not be connected to.
  */
-const mayHaveArrived = new Set([502, 503, 504, 596, 597, 598, 599])
+const mayHaveArrivedStatuses = new Set([502, 503, 504, 596, 597, 598, 599])
 /** The first node did not trust the certificate of the second one and sent it nothing. */
-const notForwarded = /certificate verify failed/
+const notForwardedPattern = /certificate verify failed/
 
 /** A failed attempt at one endpoint. */
 export interface Attempt {
@@ -90,8 +93,9 @@ export class Unreachable extends Unavailable {
   constructor(call: Call, cluster: string, attempts: readonly Attempt[], cause: unknown = attempts.at(-1)?.cause) {
     const isSlow = attempts.length > 0 && attempts.every(({ timedOut }) => timedOut)
     super(isSlow ? 'proxmox-slow' : 'proxmox-unreachable', { service: `Proxmox ${cluster}`, cause })
-    const tried = attempts.map((attempt) => `${attempt.endpoint} ${whyOf(attempt.cause)}`)
-    this.message = `${call.method} ${call.path}: no endpoint answered: ${tried.join('; ') || whyOf(cause)}`
+
+    const tried = attempts.map((attempt) => `${attempt.endpoint} ${describeCause(attempt.cause)}`)
+    this.message = `${call.method} ${call.path}: no endpoint answered: ${tried.join('; ') || describeCause(cause)}`
     this.attempts = attempts
   }
 }
@@ -102,7 +106,7 @@ export class OutcomeUnknown extends CallFailed {
   readonly mayHaveTakenEffect = true
 
   constructor(call: Call, endpoint: string, cause: unknown) {
-    super(call, `: sent to ${endpoint}, the answer was lost: ${whyOf(cause)}`, cause)
+    super(call, `: sent to ${endpoint}, the answer was lost: ${describeCause(cause)}`, cause)
   }
 }
 
@@ -164,8 +168,9 @@ export class TfaRequired extends Error {
   }
 }
 
-function whyOf(cause: unknown): string {
+function describeCause(cause: unknown): string {
   if (!(cause instanceof Error)) return String(cause)
+
   const inner = cause instanceof AggregateError ? cause.errors[0] : undefined
   const { code } = cause as { code?: unknown }
   const text = cause.message || (inner instanceof Error ? inner.message : '') || cause.name

@@ -1,13 +1,14 @@
+/** Schemas for Proxmox's HA configuration: resources, rules or groups, and the HA settings of the datacenter. */
 import { z } from 'zod'
 import { Flag, FlagOn, ListText, Num, present, rowsOf, Text } from './parse.ts'
 
 export interface RankedNode {
   node: string
-  /** HA prefers the online node with the highest. */
+  /** HA prefers the online node with the highest priority. */
   priority: number
 }
 
-/** `pve1:3,pve2`, in an order that changes from call to call. Sorted here by priority, the highest first. */
+/** Proxmox writes `pve1:3,pve2`, in an order that changes from call to call. Here the highest priority comes first. */
 const RankedNodes = ListText.transform((parts): RankedNode[] =>
   parts
     .map((part) => {
@@ -29,12 +30,12 @@ export const HaResourcesReply = z.array(
       state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored']).default('started'),
       max_restart: Num.default(1),
       max_relocate: Num.default(1),
-      /** Since 9.0 a setting of the guest, before that of its group. */
+      /** Since 9.0 this is a setting of the guest. Before that, its group had it. */
       failback: FlagOn,
-      /** Before 9.0. */
+      /** Groups exist only before 9.0. */
       group: z.string().optional(),
       comment: Text.optional(),
-      /** Of the whole file. */
+      /** The digest covers the whole file, not only this section. */
       digest: z.string().optional(),
     })
     .transform(({ max_restart, max_relocate, ...row }) =>
@@ -42,7 +43,7 @@ export const HaResourcesReply = z.array(
     ),
 )
 
-/** Since 9.0. */
+/** An affinity rule, which exists since 9.0. */
 export type HaRule = z.output<typeof HaRulesReply>[number]
 
 export const HaRulesReply = rowsOf(
@@ -52,11 +53,11 @@ export const HaRulesReply = rowsOf(
       rule: z.string(),
       type: z.enum(['node-affinity', 'resource-affinity']),
       resources: ListText.transform((sids) => [...new Set(sids)].sort()),
-      /** Of a node affinity. */
+      /** Only a node affinity rule has nodes. */
       nodes: RankedNodes,
-      /** Of a node affinity: HA uses no other node. */
+      /** With a strict node affinity rule, HA uses no other node. */
       strict: Flag,
-      /** Of a resource affinity. */
+      /** A resource affinity rule keeps its guests together (`positive`) or apart (`negative`). */
       affinity: z.enum(['positive', 'negative']).optional(),
       disable: Flag,
       comment: Text.optional(),
@@ -67,7 +68,7 @@ export const HaRulesReply = rowsOf(
     .transform(({ disable, ...row }) => present({ ...row, disabled: disable })),
 )
 
-/** Before 9.0, replaced by rules. */
+/** An HA group, which rules have replaced in 9.0. */
 export type HaGroup = z.output<typeof HaGroupsReply>[number]
 
 export const HaGroupsReply = z.array(
@@ -89,9 +90,9 @@ const ShutdownPolicy = z.enum(['conditional', 'freeze', 'failover', 'migrate'])
 
 /** The settings of `datacenter.cfg` that we use. */
 export interface ClusterOptions {
-  /** Absent: Proxmox's default, `conditional`. */
+  /** Proxmox's default is `conditional`. */
   shutdownPolicy?: ShutdownPolicy
-  /** How HA chooses among equally preferred nodes: `static` or `dynamic`. Absent: Proxmox's default, `basic`. */
+  /** How HA chooses among equally preferred nodes: `static` or `dynamic`. Proxmox's default is `basic`. */
   scheduler?: string
   /** HA chooses a node again whenever it starts a stopped guest. */
   rebalancesOnStart?: boolean
@@ -105,7 +106,7 @@ const parseProperties = (setting: unknown): unknown =>
 
 const HaOptions = z.preprocess(parseProperties, z.object({ shutdown_policy: ShutdownPolicy.optional() }))
 
-/** Since 7.3. */
+/** These settings exist since 7.3. */
 const SchedulerOptions = z.preprocess(
   parseProperties,
   z.object({ ha: z.string().optional(), 'ha-rebalance-on-start': Flag, 'ha-auto-rebalance': Flag }),

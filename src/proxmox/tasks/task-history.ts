@@ -1,3 +1,4 @@
+/** Lists and finds the tasks that Proxmox's nodes have run, for the `task` commands. */
 import { createHash } from 'node:crypto'
 import { Refused } from '../../core/errors.ts'
 import { findGuest, findNode } from '../../core/guests/find.ts'
@@ -11,7 +12,7 @@ type Filter = NonNullable<Parameters<Proxmox['tasks']>[1]>
 
 const nodeTimeoutMs = 4000
 const shownIdPattern = /^t-[\da-f]{6}$/i
-const mostSearchedPerNode = 5000
+const maxSearchedPerNode = 5000
 const shortIdPattern = /^(.+)-([\da-f]{8})-([\da-f]{1,8})$/i
 
 /** Node, start time and process id, such as `pve1-6b2e238d-107b`. A UPID is too long for a table, and chats take `:100:` for an emoji. */
@@ -20,7 +21,7 @@ export function shortIdOf(upid: string): string {
   return `${node}-${starttime.toString(16).padStart(8, '0')}-${pid.toString(16)}`
 }
 
-/** `t-4f2a9c`: what people see of a task's id. */
+/** People see a task's id as a short hash, such as `t-4f2a9c`. */
 export const shownTaskId = (upid: string): string => `t-${createHash('sha256').update(upid).digest('hex').slice(0, 6)}`
 
 export function taskTone({ exit }: Task): 'busy' | 'good' | 'warning' | 'bad' {
@@ -29,7 +30,7 @@ export function taskTone({ exit }: Task): 'busy' | 'good' | 'warning' | 'bad' {
   return exit.startsWith('WARNINGS') ? 'warning' : 'bad'
 }
 
-/** `qmstart 100` */
+/** Names a task by its type and id, such as `qmstart 100`. */
 export const taskTitle = ({ type, id }: Task): string => `${type} ${id}`.trim()
 
 export const taskUser = ({ user, tokenid }: Task): string => (tokenid === undefined ? user : `${user}!${tokenid}`)
@@ -54,6 +55,7 @@ export async function readTasks(
       .tasks(name, { source: 'all', ...filter }, { timeoutMs: nodeTimeoutMs })
       .catch(() => 'unread' as const)
   })
+
   const tasks = lists.filter((list) => list !== 'unread').flat()
   return {
     tasks: tasks.sort((a, b) => b.starttime - a.starttime),
@@ -67,20 +69,24 @@ export const isTaskId = (given: string): boolean =>
 /** The task with this UPID, short id or shown id. @throws Refused `unknown-task`, `ambiguous-id`, and as `findNode` */
 export async function findTask(proxmox: Proxmox, nodes: readonly Node[], given: string): Promise<Task> {
   if (shownIdPattern.test(given)) return findByShownId(proxmox, nodes, given)
+
   const shortId = (isUpid(given) ? shortIdOf(given) : given).toLowerCase()
   const [, nodeName, hexTime] = shortIdPattern.exec(shortId) ?? []
   if (nodeName === undefined || hexTime === undefined) throw new Refused('unknown-task', { given })
+
   const startSeconds = Number.parseInt(hexTime, 16)
   const node = findNode(nodes, nodeName, proxmox.cluster).name
   const tasks = await proxmox.tasks(node, { source: 'all', since: startSeconds, until: startSeconds, limit: 1000 })
+
   const task = tasks.find(({ upid }) => shortIdOf(upid).toLowerCase() === shortId)
   if (!task) throw new Refused('unknown-task', { given })
   return task
 }
 
 async function findByShownId(proxmox: Proxmox, nodes: readonly Node[], given: string): Promise<Task> {
-  const { tasks, unreadNodes } = await readTasks(proxmox, nodes, { limit: mostSearchedPerNode })
+  const { tasks, unreadNodes } = await readTasks(proxmox, nodes, { limit: maxSearchedPerNode })
   const matches = tasks.filter(({ upid }) => shownTaskId(upid) === given.toLowerCase())
+
   const [task] = matches
   if (!task && unreadNodes.length > 0) throw new Refused('no-tasks')
   if (!task) throw new Refused('unknown-task', { given })
