@@ -62,24 +62,31 @@ export default defineCommand({
     { say: 'brief 25:00', refuses: 'bad-brief-time' },
   ],
   async plan({ args: { at }, services: { health }, cluster, channel, asker, say }) {
-    const describe = (brief: Brief): Answer => ({
+    const describeBrief = (brief: Brief): Answer => ({
       title: say('title', { ...brief }),
       text: say('next', { time: moment(nextBriefMs(brief)!, asker) }),
     })
-    const none = { title: say('none', { cluster }), text: say('start') }
-    const current = (await health.briefs()).find((brief) => brief.cluster === cluster && brief.target === channel)
-    if (at === undefined) return answer(current ? describe(current) : none)
+    const noBriefCard = { title: say('none', { cluster }), text: say('start') }
 
-    const plan = { shows: [], explain: { shell: [], clicks: [] } }
+    const currentBrief = (await health.briefs()).find((brief) => brief.cluster === cluster && brief.target === channel)
+    if (at === undefined) return answer(currentBrief ? describeBrief(currentBrief) : noBriefCard)
+
+    const emptyPlan = { shows: [], explain: { shell: [], clicks: [] } }
     if (/^(?:off|stop|no|desactivar)$/i.test(at)) {
-      if (!current) return answer(none)
-      return act({ ...plan, title: none.title, act: () => health.deleteBrief(current).then(() => none) })
+      if (!currentBrief) return answer(noBriefCard)
+      return act({
+        ...emptyPlan,
+        title: noBriefCard.title,
+        act: () => health.deleteBrief(currentBrief).then(() => noBriefCard),
+      })
     }
+
     const cronPattern = parseBriefTime(at)
     if (cronPattern === undefined) throw new Refused('bad-brief-time', { arg: 'at', at })
+
     const reader = isDirectMessage({ identity: asker.identity, target: channel }) ? asker.identity : undefined
     const brief = { cluster, target: channel, reader, when: at, cronPattern, language: asker.language, tz: asker.tz }
-    const card = describe(brief)
-    return act({ ...plan, title: card.title, act: () => health.saveBrief(brief).then(() => card) })
+    const card = describeBrief(brief)
+    return act({ ...emptyPlan, title: card.title, act: () => health.saveBrief(brief).then(() => card) })
   },
 })

@@ -10,9 +10,9 @@ import { guestTitle, readerOf } from '../src/features/incidents/cards/incident-l
 import type { Incident } from '../src/features/incidents/incidents.ts'
 import { readCluster } from '../src/features/incidents/read-cluster.ts'
 
-const mostGuests = 20
-const mostIncidents = 5
-const mostButtons = 4
+const maxGuests = 20
+const maxIncidents = 5
+const maxButtons = 4
 const timeoutMs = 4000
 
 /** Says which nodes and guests are down. Each node is asked itself, and open incidents tell which guests ran before. */
@@ -81,15 +81,19 @@ export default defineCommand({
       readCluster(proxmox, { isWanted: () => true, timeoutMs, signal }),
       services.incidents.list({ cluster, live: true, most: 50 }),
     ])
+
     const offline = nodes.filter(({ answers }) => !answers).map(({ name }) => name)
     const { running, failed, unknown, stopped } = groupGuests(guests, incidents)
-    const list = (some: readonly ObservedGuest[]): string => {
-      const lines = some.slice(0, mostGuests).map((one) => say('guest', { guest: guestTitle(one), node: one.node }))
-      const restCount = some.length - lines.length
+
+    const listGuests = (group: readonly ObservedGuest[]): string => {
+      const lines = group
+        .slice(0, maxGuests)
+        .map((guest) => say('guest', { guest: guestTitle(guest), node: guest.node }))
+      const restCount = group.length - lines.length
       if (restCount > 0) lines.push(fill(reader.words.incidents.moreGuests, { count: restCount }))
       return lines.join('\n')
     }
-    const incidentLines = incidents.map((one) => `${titleOf(one, reader)} (\`incident show ${one.id}\`)`)
+    const incidentLines = incidents.map((incident) => `${titleOf(incident, reader)} (\`incident show ${incident.id}\`)`)
 
     const counts = { nodeCount: nodes.length, runningCount: running.length, guestCount: guests.length }
     const problems: string[] = []
@@ -104,16 +108,17 @@ export default defineCommand({
       title: verdict.charAt(0).toUpperCase() + verdict.slice(1),
       fields: [
         ...tonedField(say('nodes'), offline.join(', '), 'bad'),
-        ...tonedField(say('failed'), list(failed), 'bad'),
-        ...tonedField(say('unknown'), list(unknown), 'unknown'),
-        ...optionalField(say('stopped'), list(stopped)).map(asDetail),
-        ...optionalField(say('incidents'), incidentLines.slice(0, mostIncidents).join('\n')),
+        ...tonedField(say('failed'), listGuests(failed), 'bad'),
+        ...tonedField(say('unknown'), listGuests(unknown), 'unknown'),
+        ...optionalField(say('stopped'), listGuests(stopped)).map(asDetail),
+        ...optionalField(say('incidents'), incidentLines.slice(0, maxIncidents).join('\n')),
       ],
       actions: [
         ...offline.map((name) => commandButton(`why ${name}`, say('why', { name }))),
         ...failed.map(({ guest, name }) => commandButton(`why ${guest.split(':')[1]}`, say('why', { name }))),
-      ].slice(0, mostButtons),
+      ].slice(0, maxButtons),
     }
+
     if (!isQuorate) return answer({ ...card, state: 'failed', text: say('noQuorum') })
     if (offline.length > 0 || failed.length > 0) return answer({ ...card, state: 'failed' })
     if (unknown.length > 0 || incidents.length > 0) return answer({ ...card, state: 'warning' })
@@ -126,16 +131,18 @@ const tonedField = (name: string, value: string, tone: Tone): Field[] => (value 
 type Groups = Record<'running' | 'failed' | 'unknown' | 'stopped', ObservedGuest[]>
 
 function groupGuests(guests: readonly ObservedGuest[], incidents: readonly Incident[]): Groups {
-  const ranBefore = new Map(incidents.flatMap(guestsStillDown).map((one) => [one.guest, one]))
+  const ranBefore = new Map(incidents.flatMap(guestsStillDown).map((affected) => [affected.guest, affected]))
   const groups: Groups = { running: [], failed: [], unknown: [], stopped: [] }
-  for (const seen of guests) {
-    const before = ranBefore.get(seen.guest)
-    const isWantedByHa = seen.haState !== undefined && seen.haState !== 'ignored' && !isStoppedByHa(seen)
+
+  for (const observed of guests) {
+    const before = ranBefore.get(observed.guest)
+    const isWantedByHa = observed.haState !== undefined && observed.haState !== 'ignored' && !isStoppedByHa(observed)
+
     // After five minutes Proxmox no longer lists the names of an offline node's guests.
-    if (seen.running === undefined) groups.unknown.push({ ...seen, name: before?.name ?? seen.name })
-    else if (seen.running) groups.running.push(seen)
-    else if (before || isWantedByHa) groups.failed.push(seen)
-    else groups.stopped.push(seen)
+    if (observed.running === undefined) groups.unknown.push({ ...observed, name: before?.name ?? observed.name })
+    else if (observed.running) groups.running.push(observed)
+    else if (before || isWantedByHa) groups.failed.push(observed)
+    else groups.stopped.push(observed)
   }
   return groups
 }

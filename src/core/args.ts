@@ -1,3 +1,4 @@
+/** The kinds of argument that commands declare. Each is a zod schema that turns typed text into a value. */
 import { z } from 'zod'
 import { parseBoolean } from './parsing/values/boolean.ts'
 import { parseChoice } from './parsing/values/choice.ts'
@@ -40,24 +41,24 @@ interface ArgMeta {
   options?: readonly string[]
   min?: number
   max?: number
-  /** Characters; `longestWord` unless given. */
+  /** The greatest length in characters. The default is `longestWord`. */
   longest?: number
   /** How its values look. A typed word that looks otherwise is left to the next argument when this one may be left out. */
   looks?: RegExp
-  /** Of a storage: only those that take one of these content types are offered. */
+  /** Only storages that take one of these content types are offered. */
   content?: readonly string[]
-  /** Of a guest: only these are offered. */
+  /** Only these guests are offered. */
   only?: 'vm-templates' | 'no-templates'
 }
 
 const longestText = 2000
 const longestWord = 255
-/** Of a DNS name. */
+/** DNS allows no longer label. */
 const longestName = 63
 
 const registry = z.registry<ArgMeta>()
 
-function tagged<S extends z.ZodType>(schema: S, meta: ArgMeta): S {
+function withMeta<S extends z.ZodType>(schema: S, meta: ArgMeta): S {
   registry.add(schema as never, meta as never)
   return schema
 }
@@ -70,40 +71,40 @@ export { parseSize }
 
 /** `4 GiB`, `1.5 TiB`: as Proxmox's own interface writes it. */
 export function formatSize(bytes: number): string {
-  const steps = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   let value = bytes
-  let step = 0
-  while (Math.abs(value) >= KiB && step < steps.length - 1) {
+  let unitIndex = 0
+  while (Math.abs(value) >= KiB && unitIndex < units.length - 1) {
     value /= KiB
-    step += 1
+    unitIndex += 1
   }
-  return `${Number(value.toFixed(value < 10 ? 2 : 1))} ${steps[step]}`
+  return `${Number(value.toFixed(value < 10 ? 2 : 1))} ${units[unitIndex]}`
 }
 
 const text = (longest = longestText) => z.string().trim().min(1).max(longest)
 const token = () => z.string().trim().min(1).max(longestWord)
 
-/** What is wrong is said by kind; zod's own text never reaches a person. */
+/** People read a text for the kind of the argument, so zod's own message is never shown. */
 const refuse = (context: z.core.$RefinementCtx<unknown>) => {
   context.issues.push({ code: 'custom', input: context.value, message: 'kind' })
   return z.NEVER
 }
 
 const size = (options: { bare: 'M' | 'G' }) =>
-  tagged(
+  withMeta(
     token().transform((value, context) => parseSize(value, options.bare) ?? refuse(context)),
     { kind: 'size' },
   )
 
 export interface Disk {
-  /** Absent: the suggested one. */
+  /** Without one, the command suggests a storage. */
   storage?: string
   bytes: number
 }
 
 /** `32G`, or with the storage before it: `Storage:32G`. A bare number counts GiB, as in Proxmox. */
 const disk = () =>
-  tagged(
+  withMeta(
     token().transform((value, context): Disk => {
       const colon = value.lastIndexOf(':')
       const bytes = parseSize(value.slice(colon + 1), 'G')
@@ -114,7 +115,7 @@ const disk = () =>
   )
 
 const integer = (options: { min: number; max: number }) =>
-  tagged(
+  withMeta(
     token().transform((value, context) => {
       const number = /^[+-]?\d{1,15}$/.test(value) ? Number(value) : Number.NaN
       return number >= options.min && number <= options.max ? number : refuse(context)
@@ -123,13 +124,13 @@ const integer = (options: { min: number; max: number }) =>
   )
 
 const boolean = () =>
-  tagged(
+  withMeta(
     token().transform((value, context) => parseBoolean(value) ?? refuse(context)),
     { kind: 'boolean', options: ['true', 'false'] },
   )
 
 const choice = <const O extends readonly [string, ...string[]]>(options: O) =>
-  tagged(
+  withMeta(
     token().transform((value, context): O[number] => parseChoice(options, value) ?? refuse(context)),
     { kind: 'choice', options },
   )
@@ -137,32 +138,30 @@ const choice = <const O extends readonly [string, ...string[]]>(options: O) =>
 /** Proxmox's VMIDs: 100 to 999999999. */
 const vmid = () => {
   const schema = integer({ min: 100, max: 999_999_999 })
-  return tagged(
-    schema.transform((v) => v),
+  return withMeta(
+    schema.transform((value) => value),
     { kind: 'vmid', min: 100, max: 999_999_999 },
   )
 }
 
-/** A DNS name, as Proxmox wants guest names to be. */
+const dnsNamePattern = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/i
+const isDnsName = (value: string): boolean => value.length <= longestName && dnsNamePattern.test(value)
+
+/** Proxmox wants the name of a guest to be a DNS name. */
 const name = () =>
-  tagged(
-    token().transform((value, context) =>
-      value.length <= longestName &&
-      /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/i.test(value)
-        ? value
-        : refuse(context),
-    ),
+  withMeta(
+    token().transform((value, context) => (isDnsName(value) ? value : refuse(context))),
     { kind: 'name', longest: longestName },
   )
 
-const named = (kind: ArgKind) => () =>
-  tagged(
+const anyToken = (kind: ArgKind) => () =>
+  withMeta(
     token().transform((value) => value),
     { kind },
   )
 
 const matching = (kind: ArgKind, isValid: (value: string) => boolean) => () =>
-  tagged(
+  withMeta(
     token().transform((value, context) => (isValid(value) ? value : refuse(context))),
     { kind },
   )
@@ -171,7 +170,7 @@ const isTag = (value: string) => /^\w[\w+.-]*$/.test(value)
 
 /** A number of seconds, or a duration such as `2min`. */
 const seconds = ({ min, max }: { min: number; max: number }): z.ZodType<number, string> =>
-  tagged(
+  withMeta(
     token().transform((value, context) => {
       const count = (parseDurationMs(value.replace(/^\+?(\d+)$/, '$1s')) ?? Number.NaN) / 1000
       return Number.isInteger(count) && count >= min && count <= max ? count : refuse(context)
@@ -183,7 +182,7 @@ const longestLifetimeSeconds = 999 * 7 * 86_400
 
 /** Seconds of `30min`, `12h`, `7d`, `2w`. */
 const lifetime = () =>
-  tagged(
+  withMeta(
     token().transform((value, context) => {
       // For the life of a guest, `3M` can be months as well as minutes.
       if (/^\d+\s*M$/.test(value)) return refuse(context)
@@ -195,7 +194,7 @@ const lifetime = () =>
 
 /** `64G`, or `+10G` for so much more. */
 const newSize = () =>
-  tagged(
+  withMeta(
     token().transform((value, context) => {
       const bytes = parseSize(value.replace(/^\+/, ''), 'G')
       return bytes === undefined ? refuse(context) : { bytes, isRelative: value.startsWith('+') }
@@ -210,41 +209,41 @@ export const arg = {
    * than 2000.
    */
   text: ({ longest = longestText }: { longest?: number } = {}) =>
-    tagged(
+    withMeta(
       text(longest).transform((value) => value),
       { kind: 'text', longest },
     ),
   name,
   /** A guest by VMID, name or `vm:100`; the plan finds it (`findGuest`). */
-  guest: named('guest'),
-  node: named('node'),
+  guest: anyToken('guest'),
+  node: anyToken('node'),
   /** A storage. With content types, such as `backup`, only storages that take one of them are offered. */
   storage: (...content: string[]) =>
-    tagged(
+    withMeta(
       token().transform((value) => value),
       { kind: 'storage', content },
     ),
   /** A VM template by VMID or name. */
   vmTemplate: () =>
-    tagged(
+    withMeta(
       token().transform((value) => value),
       { kind: 'guest', only: 'vm-templates' },
     ),
   /** An ISO image by file name or volume id. */
-  iso: named('iso'),
+  iso: anyToken('iso'),
   /** A resource pool by its name. */
-  pool: named('pool'),
+  pool: anyToken('pool'),
   /** A container template, by the beginning of its file name. */
-  template: named('template'),
-  job: named('job'),
+  template: anyToken('template'),
+  job: anyToken('job'),
   /** `i-4f2a9c`, or its beginning. */
   incident: () =>
-    tagged(
+    withMeta(
       token().transform((value) => value),
       { kind: 'incident', looks: /^i-[a-z0-9]+$/i },
     ),
   command: () =>
-    tagged(
+    withMeta(
       text().transform((value) => value),
       { kind: 'command', longest: longestText },
     ),
@@ -252,7 +251,7 @@ export const arg = {
   word: matching('word', (value) => /^\w[\w.+-]*$/.test(value)),
   /** The key of a disk or device, such as `scsi0`. */
   device: () =>
-    tagged(
+    withMeta(
       token().transform((value) => value.toLowerCase()),
       { kind: 'word', looks: /^(?:[a-z]+\d+|rootfs)$/i },
     ),
@@ -261,7 +260,7 @@ export const arg = {
   snapshot: matching('snapshot', (value) => /^(?!(?:current|pending)$)[a-z][\w-]{1,39}$/i.test(value)),
   /** `dhcp`, or an IPv4 address with its prefix length. */
   address: () =>
-    tagged(
+    withMeta(
       token()
         .toLowerCase()
         .transform((value, context) => (value === 'dhcp' || z.regexes.cidrv4.test(value) ? value : refuse(context))),
@@ -295,20 +294,24 @@ export const findArg = ({ shape }: z.ZodObject, name: string): z.ZodType | undef
 export function describeArg(schema: z.ZodType): ArgFacts {
   let inner = schema
   let required = true
-  let fallback: unknown
+  let defaultValue: unknown
+
+  // `.optional()` and `.default()` wrap the schema, so they are unwrapped until the registered one is found.
   for (;;) {
     const meta = registry.get(inner as never) as ArgMeta | undefined
     if (meta) {
-      const given = fallback === undefined ? {} : { default: String(fallback) }
-      return { longest: longestWord, ...meta, required, ...given }
+      const facts: ArgFacts = { longest: longestWord, ...meta, required }
+      if (defaultValue !== undefined) facts.default = String(defaultValue)
+      return facts
     }
+
     const def = inner.def as { type: string; innerType?: z.ZodType; defaultValue?: unknown }
     if (!def.innerType) throw new Error(`an argument must be made with arg.*, not bare zod (${def.type})`)
     if (def.type === 'optional') required = false
     // A prefault is parsed like typed text, so that a default reads as one would type it.
     if (def.type === 'default' || def.type === 'prefault') {
       required = false
-      fallback = def.defaultValue
+      defaultValue = def.defaultValue
     }
     inner = def.innerType
   }

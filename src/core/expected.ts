@@ -1,14 +1,15 @@
+/** A job declares the events that it will cause, such as a node going offline during its reboot, so that they alert nobody. */
 import type { EventKind } from './cluster-events.ts'
 import type { Language } from './language.ts'
 import type { Target } from './message.ts'
 
-/** Events that a job is about to cause. One belongs to it when its kind is listed and all that it names is. */
+/** An event matches this if its kind is listed, and so are the nodes, guests and storages that it names. */
 export interface ExpectedChange {
   /** Kinds of event, as `src/core/cluster-events.ts` has them. */
   kinds: readonly string[]
-  /** Absent: any. */
+  /** Without a list, any node matches. The same holds for guests and storages. */
   nodes?: readonly string[]
-  /** `vm:100`. */
+  /** Guests are named as in `vm:100`. */
   guests?: readonly string[]
   storages?: readonly string[]
   /** The problem is what the job is for, and outlives it: a node that was shut down stays off. */
@@ -34,7 +35,7 @@ export interface Expectation {
   until: number
   /** An expected problem that is not over by then becomes an incident. */
   overBy: number
-  /** See `ExpectationLimit`. */
+  /** This is copied from its `ExpectationLimit`. */
   afterFailureMs?: number | undefined
   /** The job ended well, or has sent a command that is carried out without it. */
   succeeded?: true

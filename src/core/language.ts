@@ -10,7 +10,7 @@ export interface Locale {
   tz: string
 }
 
-/** The same keys as `T`, with any words: what a second language must fill in, or the compiler refuses. */
+/** Has the same keys as `T` with any texts, so that a missing translation is a type error. */
 export type Same<T> = T extends string
   ? string
   : T extends readonly string[]
@@ -33,7 +33,7 @@ export function fill(template: string, values: Values = {}): string {
   })
 }
 
-/** The first language we speak among BCP 47 tags, most wanted first (`es-419`, `es_EC`, `en-US`); undefined if none. */
+/** Finds the first supported language among BCP 47 tags, such as `es-419`, `es_EC` or `en-US`. */
 export function spoken(...tags: (string | undefined)[]): Language | undefined {
   for (const tag of tags) {
     const primary = tag?.toLowerCase().split(/[-_]/)[0]
@@ -43,17 +43,21 @@ export function spoken(...tags: (string | undefined)[]): Language | undefined {
   return undefined
 }
 
-/** Languages of an `Accept-Language` header, most wanted first. */
+/** Lists the languages of an `Accept-Language` header, most wanted first. */
 export function acceptLanguage(header: string | undefined): string[] {
   if (!header) return []
+
   return header
     .split(',')
-    .map((part) => {
-      const [tag = '', ...rest] = part.trim().split(';')
-      const q = rest.map((r) => /^\s*q=([\d.]+)/.exec(r)?.[1]).find(Boolean)
-      return { tag, q: q === undefined ? 1 : Number(q) }
-    })
-    .filter(({ tag, q }) => tag !== '' && q > 0)
-    .sort((a, b) => b.q - a.q)
+    .map(readWeightedTag)
+    .filter(({ tag, weight }) => tag !== '' && weight > 0)
+    .sort((a, b) => b.weight - a.weight)
     .map(({ tag }) => tag)
+}
+
+/** Reads one entry of that header, such as `es;q=0.8`. */
+function readWeightedTag(entry: string): { tag: string; weight: number } {
+  const [tag = '', ...parameters] = entry.trim().split(';')
+  const weight = parameters.map((parameter) => /^\s*q=([\d.]+)/.exec(parameter)?.[1]).find(Boolean)
+  return { tag, weight: weight === undefined ? 1 : Number(weight) }
 }

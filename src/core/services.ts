@@ -17,9 +17,9 @@ export interface Jobs {
    */
   cancel(id: string, by: Identity): Promise<'left-queue' | 'stopping' | 'ended'>
   /**
-   * Runs a failed or cancelled job again, under a new id; undefined if it still runs or has succeeded.
+   * Runs a failed or cancelled job again, under a new id. There is no new job if it still runs or has succeeded.
    * @param once the id of the event that asks; the same event starts one retry, however often it is delivered
-   * @throws Refused `decide-again` for what wants a confirmation or an approval
+   * @throws Refused `decide-again` for a job that needs a confirmation or an approval
    */
   retry(id: string, by: Identity, once?: string): Promise<{ id: string } | undefined>
 }
@@ -32,9 +32,9 @@ export interface Preferences {
 
 /** Measurements of hosts that are in no cluster. */
 export interface HostMeasurements {
-  /** As `readHosts` has them; of one that could not be measured, why. */
+  /** These are the results of `readHosts`. A host that could not be measured has the reason instead. */
   hosts: readonly unknown[]
-  /** Node → its time, of all that were asked at the same moment: nodes of the cluster too. */
+  /** Each entry has the times of all hosts and cluster nodes that were asked at the same moment, by name. */
   clocks: readonly Readonly<Record<string, number>>[]
 }
 

@@ -16,19 +16,21 @@ export interface Card {
    * never shows an older state.
    */
   order: number
+
   /** The cluster in which the commands of its buttons run. */
   cluster?: string | undefined
   /** Its buttons mean the guests and snapshots of this moment, on the cluster's clock. */
   seenAtSeconds?: number | undefined
-  /** Absent: the language of its channel. */
+  /** Without one, the card has the language of its channel. */
   language?: Language
   /** The card is about this student's simulated cluster, and its buttons act there. */
   student?: Identity
+
   /** Shown to this person only, where the platform can do that. */
   onlyTo?: Identity
   /** People and groups that its message notifies when it is posted. Quorum chooses them; no text of a card does. */
   mentions?: readonly Identity[]
-  /** Of a direct message that a job waits for: where the person gave the order, in case they accept no direct messages. */
+  /** If a job waits for this direct message, this is where it was ordered. A person who accepts no direct messages is told there. */
   origin?: { target: Target; thread?: string | undefined }
 }
 
@@ -50,6 +52,6 @@ export const stageOf = ({ run = 0 }: Pick<Order, 'run'>, stage: number): number 
  * card is stored first, so a crash neither loses nor repeats it.
  */
 export interface Outbox {
-  /** Returns when the card is stored, not when it is sent. False: a later state was stored already. */
+  /** Stores the card unless a later state is stored already, and returns whether it did. It does not wait until the card is sent. */
   put(card: Card): Promise<boolean>
 }

@@ -23,53 +23,55 @@ type Argument = ArgFacts & { name: string }
 const shortExampleCount = 2
 const shortArgumentCount = 2
 
-/** How to use one command. The short card describes its first arguments and only names the others. */
+/** Writes the card of `help COMMAND`. The short card describes its first arguments and only names the others. */
 export function aboutCommand(entry: Entry, extent: Extent, reader: Reader): Answer {
   const { say, language, services } = reader
   const { command, path } = entry
-  const shared = services.words[language]
-  const all = argumentsOf(entry)
+  const words = services.words[language]
+
+  const all = listArguments(entry)
   const isMain = ({ name, required }: Argument): boolean => required || command.positionals?.includes(name) === true
   const mainFirst = all.toSorted((a, b) => Number(isMain(b)) - Number(isMain(a)))
   const described = extent === 'whole' ? all : mainFirst.slice(0, shortArgumentCount)
   const others = all.filter((argument) => !described.includes(argument))
-  const examples = examplesOf(entry, reader).slice(0, extent === 'whole' ? undefined : shortExampleCount)
+
+  const examples = listExamples(entry, reader).slice(0, extent === 'whole' ? undefined : shortExampleCount)
 
   const fields: Field[] = [
-    { name: shared.say.usage, value: usageOf(entry, extent === 'whole' ? all : all.filter(isMain), reader) },
+    { name: words.say.usage, value: writeUsage(entry, extent === 'whole' ? all : all.filter(isMain), reader) },
     ...rightsFields(entry, reader),
-    { name: shared.say.examples, value: examples.join('\n') },
   ]
-  const names = otherNamesOf(entry, reader)
-  if (names.length > 0) fields.splice(-1, 0, { name: say('also'), value: names.join(', '), weight: 'detail' })
+  const names = listOtherNames(entry, reader)
+  if (names.length > 0) fields.push({ name: say('also'), value: names.join(', '), weight: 'detail' })
+  fields.push({ name: words.say.examples, value: examples.join('\n') })
 
   const card: Answer = { title: command.text[language].summary, fields }
   if (described.length > 0) card.table = argumentTable(entry, described, reader)
   if (others.length > 0) {
-    const keys = others.map(({ name }) => keyOf(name, reader))
+    const keys = others.map(({ name }) => spellKeyFor(name, reader))
     fields.push({ name: say('moreArguments'), value: keys.join(', '), weight: 'detail' })
     card.actions = [commandButton(`help ${path} all`, say('allArguments', { count: all.length }))]
   }
   return card
 }
 
-const argumentsOf = ({ command }: Entry): Argument[] =>
+const listArguments = ({ command }: Entry): Argument[] =>
   Object.entries(command.args.shape).map(([name, schema]) => ({ name, ...describeArg(schema as z.ZodType) }))
 
-const keyOf = (name: string, reader: Reader): string => spellKey(name, typingLanguage(reader))
+const spellKeyFor = (name: string, reader: Reader): string => spellKey(name, typingLanguage(reader))
 
-function usageOf({ path, command }: Entry, shown: readonly Argument[], reader: Reader): string {
+function writeUsage({ path, command }: Entry, shown: readonly Argument[], reader: Reader): string {
   const parts = shown.map(({ name, required, kind }) => {
     const isPositional = !isDiscord(reader) && command.positionals?.includes(name)
-    const value = kind === 'boolean' ? spellOption('true', typingLanguage(reader)) : placeholderOf(kind, reader)
-    const part = isPositional ? keyOf(name, reader).toUpperCase() : `${keyOf(name, reader)}:${value}`
+    const value = kind === 'boolean' ? spellOption('true', typingLanguage(reader)) : writePlaceholder(kind, reader)
+    const part = isPositional ? spellKeyFor(name, reader).toUpperCase() : `${spellKeyFor(name, reader)}:${value}`
     return required ? part : `[${part}]`
   })
   return reader.say('usage', { usage: [typed(path, reader), ...parts].join(' ') })
 }
 
 /** The kinds of argument have English names. */
-const placeholderOf = (kind: string, reader: Reader): string =>
+const writePlaceholder = (kind: string, reader: Reader): string =>
   typingLanguage(reader) === 'en' ? kind.toUpperCase() : '…'
 
 function argumentTable({ command }: Entry, shown: readonly Argument[], reader: Reader): Table {
@@ -78,7 +80,7 @@ function argumentTable({ command }: Entry, shown: readonly Argument[], reader: R
     const argument = { name, schema: command.args.shape[name] }
     const spelledDefault = fallback === undefined ? say('optional') : spellOption(fallback, typingLanguage(reader))
     return [
-      keyOf(name, reader),
+      spellKeyFor(name, reader),
       spellDescription(argument, command.text[language].args[name] ?? '', typingLanguage(reader)),
       wants(services.words[language], { kind, min, max, options: options?.join(', ') }),
       required ? say('required') : spelledDefault,
@@ -87,7 +89,7 @@ function argumentTable({ command }: Entry, shown: readonly Argument[], reader: R
   return { columns: [say('argument'), say('about'), say('wants'), say('fallback')], rows }
 }
 
-function examplesOf({ command, file, path }: Entry, reader: Reader): string[] {
+function listExamples({ command, file, path }: Entry, reader: Reader): string[] {
   // Refused examples are useful as tests only.
   const working = command.examples.filter(({ refuses }) => refuses === undefined)
   const shown = working.length > 0 ? working : command.examples
@@ -101,9 +103,11 @@ function examplesOf({ command, file, path }: Entry, reader: Reader): string[] {
   return [...new Set(lines)].map((line) => prefix + line)
 }
 
-function otherNamesOf({ command, file, path }: Entry, reader: Reader): string[] {
-  const words = typed(path, reader).split(' ')
-  const aliases = otherNames(command.aliases, words.at(-1)!, reader).map((alias) => words.with(-1, alias).join(' '))
+function listOtherNames({ command, file, path }: Entry, reader: Reader): string[] {
+  const pathWords = typed(path, reader).split(' ')
+  const aliases = otherNames(command.aliases, pathWords.at(-1)!, reader).map((alias) =>
+    pathWords.with(-1, alias).join(' '),
+  )
   const inOtherGroups = reader.services.catalogue.entries.filter((other) => other.file === file && other.path !== path)
   return [...aliases, ...inOtherGroups.map((other) => typed(other.path, reader))]
 }
@@ -128,7 +132,7 @@ function riskLine({ command: { risk, approval } }: Entry, { say }: Reader): stri
 function poolsLine({ command: { pools } }: Entry, reader: Reader): string {
   if (pools === undefined) return reader.say('poolsNone')
   if (pools === 'shown') return reader.say('poolsShown')
-  return reader.say('poolsWhere', { args: pools.map((name) => `${keyOf(name, reader)}:`).join(', ') })
+  return reader.say('poolsWhere', { args: pools.map((name) => `${spellKeyFor(name, reader)}:`).join(', ') })
 }
 
 function roleLine(entry: Entry, reader: Reader): string {
@@ -138,6 +142,7 @@ function roleLine(entry: Entry, reader: Reader): string {
 
   const name = services.words[language].roles[role]
   if (holds(reader.role, role)) return name
+
   const pools = poolsFor(entry, reader)
   if (pools.length > 0) return poolLine(role, pools, reader)
   return say('cannot', { role: name, who: holdersOf(role, reader) })

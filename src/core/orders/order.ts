@@ -18,13 +18,15 @@ export interface Order {
   values: Record<string, string>
   /** How many jobs it has had before: a retry is a job of its own, and so is a plan that was confirmed again. */
   run?: number
+
   /** The whole line as it was typed. */
   line: string
   /** The line with the values of its form, once that was sent. */
   formLine?: string
   /** The person wants to see the plan only. */
   explain?: boolean
-  /** '' for commands that concern no cluster. */
+
+  /** It is empty for commands that concern no cluster. */
   cluster: string
   /** It is about the whole installation; see `Command`. */
   everything?: true
@@ -32,6 +34,7 @@ export interface Order {
   within?: Within
   /** The guests that it means, from the moment that it waits for people or for a worker. */
   seen?: SeenGuests
+
   requester: Identity
   /** For cards. It travels with the order, because only the bot knows the names that a chat platform shows. */
   requesterName?: string
@@ -40,10 +43,11 @@ export interface Order {
    * and confirmed, again because Redis has lost what came after it.
    */
   askedAt: number
+
   /** The channel, and the card in whose thread the line was typed. */
   target: Target
   thread?: string
-  /** How the card is written. */
+  /** The language and the time zone in which the card is written. */
   language: Language
   tz: string
 }
@@ -59,6 +63,7 @@ export interface Approved {
 export interface PendingOrder extends Approved {
   kind: 'form' | 'confirm' | 'approve'
   order: Order
+
   /** Hash of the plan that people see on the card; a form has none. */
   plan?: string
   /**
@@ -82,10 +87,10 @@ export interface Decision {
 /** Stores the orders that wait, by card, across restarts. Entries are signed: a forged or altered one is not found. */
 export interface PendingOrders {
   find(card: string): Promise<PendingOrder | undefined>
-  /** Stores a version if the one before it is still the newest (none, for version 1). False: somebody was faster. */
+  /** Stores a version if the one before it is still the newest (none, for version 1). Returns whether it was stored. */
   save(pending: PendingOrder): Promise<boolean>
   /**
-   * Ends the waiting if this version is still the newest; true for exactly one caller.
+   * Ends the waiting if this version is still the newest. Of several callers, exactly one gets true.
    * @param decision whose click it was, for people who click later
    */
   remove(pending: PendingOrder, decision?: Decision): Promise<boolean>
@@ -97,16 +102,18 @@ export interface OrderedJob extends Order, Approved {
   id: string
   worker: string
   payload: unknown
-  /** Hash of the plan that it was ordered with. Absent: no command has planned it. */
+
+  /** The hash of the plan that it was ordered with, if a command has planned it. */
   plan?: string
   /** Somebody had to confirm it. */
   isConfirmed?: boolean
-  /** See `RunPlan`. */
+  /** This is copied from its `RunPlan`. */
   isCumulative?: boolean | undefined
-  /** It must not begin later, in milliseconds. Absent: within a day. */
+  /** The latest time at which it may begin, in milliseconds. Without one, it must begin within a day. */
   startBy?: number
   /** The role that the plan asks of the requester, where that is more than the command's. */
   role?: Role
+
   /** Title and fields of the card. */
   title: string
   shows: Field[]

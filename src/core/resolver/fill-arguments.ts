@@ -57,7 +57,7 @@ export interface FillContext {
 /** The arguments of one reading. Each word is taken at most once. */
 export class ArgumentFiller {
   readonly values: Record<string, string> = {}
-  /** The places of the pattern that the sentence has no value for. */
+  /** A place is a slot of the phrase, such as `{guest}`. The sentence has no value for these. */
   readonly emptyPlaces: Set<string>
   /** The guest that the command is about. */
   guest: NamedGuest | undefined
@@ -99,19 +99,19 @@ export class ArgumentFiller {
   /** Makes a word the guest or the node of the command, although the cluster has nothing of that name. */
   fillPlace(place: string, word: Word): void {
     const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
-    const [name] = schemas.find(([one, schema]) => describeArg(schema).kind === place && !(one in this.values)) ?? []
+    const [name] = schemas.find(([key, schema]) => describeArg(schema).kind === place && !(key in this.values)) ?? []
     if (name !== undefined) this.values[name] = this.#takeText(word, place)
   }
 
-  #unused(fits: (word: Word) => boolean): Word[] {
+  #listUnused(fits: (word: Word) => boolean): Word[] {
     return this.#words.filter((word) => !this.#used.has(word) && fits(word))
   }
 
   /** Things of these kinds. One that is only a name comes before one that is also a word, such as a guest called `test`. */
-  #things(kinds: readonly string[]): Word[] {
-    const words = this.#unused(({ thing }) => thing !== undefined && kinds.includes(thing.kind))
-    const rankOf = (word: Word): number => kinds.indexOf(word.thing!.kind) + (word.term === 'value' ? 0 : kinds.length)
-    return words.sort((a, b) => rankOf(a) - rankOf(b))
+  #listThings(kinds: readonly string[]): Word[] {
+    const words = this.#listUnused(({ thing }) => thing !== undefined && kinds.includes(thing.kind))
+    const rank = (word: Word): number => kinds.indexOf(word.thing!.kind) + (word.term === 'value' ? 0 : kinds.length)
+    return words.sort((a, b) => rank(a) - rank(b))
   }
 
   #take(word: Word, place: string | undefined = word.thing?.kind): string {
@@ -121,11 +121,11 @@ export class ArgumentFiller {
     return word.thing?.value ?? word.text
   }
 
-  #before(word: Word): Word | undefined {
+  #wordBefore(word: Word): Word | undefined {
     return this.#words[this.#words.indexOf(word) - 1]
   }
 
-  /** `content:iso`, or with a place, `guest:{node}`. */
+  /** Fills an argument that the phrase itself sets, such as `content:iso`, or takes from a place, such as `guest:{node}`. */
   #fillImplied(pair: string): void {
     const [name = '', value = ''] = pair.split(/:(.*)/)
     const place = /^\{(\w+)\}$/.exec(value)?.[1]
@@ -136,19 +136,25 @@ export class ArgumentFiller {
   #takePlace(place: string): string | undefined {
     if (place === 'text') return this.#takeRest()
     if (place === 'name') {
-      const word = this.#findNewName() ?? this.#unused((one) => isUnknown(one) || this.#endsAsName(one)).at(-1)
+      const word =
+        this.#findNewName() ??
+        this.#listUnused((candidate) => isUnknown(candidate) || this.#endsAsName(candidate)).at(-1)
       return word && this.#takeText(word, place)
     }
 
-    const [word] = place === 'person' ? this.#unused(mayBePerson) : this.#things([place])
-    return word && (place === 'person' ? this.#takeText(word, place) : this.#take(word))
+    if (place === 'person') {
+      const [word] = this.#listUnused(mayBePerson)
+      return word && this.#takeText(word, place)
+    }
+
+    const [word] = this.#listThings([place])
+    return word && this.#take(word)
   }
 
   /** In "rename files to backup", the last word is a name, whatever it means elsewhere. */
   #endsAsName(word: Word): boolean {
-    return (
-      word === this.#words.at(-1) && !word.thing && !isGrammar(word.term) && isGrammar(this.#before(word)?.term ?? '')
-    )
+    if (word !== this.#words.at(-1) || word.thing) return false
+    return !isGrammar(word.term) && isGrammar(this.#wordBefore(word)?.term ?? '')
   }
 
   #takeText(word: Word, place: string): string {
@@ -181,11 +187,11 @@ export class ArgumentFiller {
     if (name === 'vmids') return this.#findMoreGuests()
 
     const kinds = name === 'disk' && kind === 'word' ? ['device'] : (thingsByName[name] ?? thingsByKind[kind])
-    const words = kinds ? this.#things(kinds) : this.#unused((word) => this.#isValueOf(name, word))
+    const words = kinds ? this.#listThings(kinds) : this.#listUnused((word) => this.#isValueOf(name, word))
     const separator = listSeparators[name]
     if (separator && words.length > 0) return this.#takeList(words, separator)
 
-    const word = words.find((one) => this.#isLikely(name, one))
+    const word = words.find((candidate) => this.#isLikely(name, candidate))
     return word && this.#takeAmount(name, word)
   }
 
@@ -196,9 +202,9 @@ export class ArgumentFiller {
     return ordered.map((word) => this.#take(word)).join(separator)
   }
 
-  /** "keep 4", "vlan 20". */
+  /** A number belongs to the argument whose name stands before it: "keep 4", "vlan 20". */
   #isValueOf(name: string, word: Word): boolean {
-    const label = this.#before(word)
+    const label = this.#wordBefore(word)
     if (word.thing?.kind !== 'number' || !label || label.term !== this.#context.lexicon.find(name)?.term) return false
 
     this.#used.add(label)
@@ -208,7 +214,7 @@ export class ArgumentFiller {
   #isLikely(name: string, { thing }: Word): boolean {
     const isAlternativeToDisk = name === 'memory' && thing?.kind === 'size' && 'disk' in this.#command.args.shape
     if (!isAlternativeToDisk) return true
-    return (parseSize(thing.value, 'G') ?? 0) < smallestLikelyDiskBytes || this.#things(['disk']).length > 0
+    return (parseSize(thing.value, 'G') ?? 0) < smallestLikelyDiskBytes || this.#listThings(['disk']).length > 0
   }
 
   #takeAmount(name: string, word: Word): string {
@@ -217,8 +223,8 @@ export class ArgumentFiller {
     this.emptyPlaces.delete(name === 'disk' ? 'size' : name)
 
     const isOfExistingGuest = 'guest' in this.values
-    if (this.guest && isOfExistingGuest && (name === 'memory' || name === 'cores'))
-      return totalOf(words, word, this.guest)
+    const mayBeRelative = name === 'memory' || name === 'cores'
+    if (this.guest && isOfExistingGuest && mayBeRelative) return totalOf(words, word, this.guest)
 
     const takesAddition = describeArg(this.#command.args.shape[name] as z.ZodType).kind === 'newSize'
     const amount = value.replace(/^\+/, '')
@@ -229,14 +235,14 @@ export class ArgumentFiller {
   #findFlag(name: string): string | undefined {
     if (this.#command.risk !== 'reads') return undefined
 
-    const [word] = this.#unused(({ term }) => term === this.#context.lexicon.find(name)?.term)
+    const [word] = this.#listUnused(({ term }) => term === this.#context.lexicon.find(name)?.term)
     if (word) this.#used.add(word)
     return word && 'true'
   }
 
-  /** Where only some durations are allowed, the shortest one that is long enough. */
+  /** Where only some durations are allowed, this chooses the shortest one that is long enough. */
   #findDuration(options: readonly string[] | undefined): string | undefined {
-    const [word] = this.#things(['duration'])
+    const [word] = this.#listThings(['duration'])
     if (!word) return undefined
 
     const value = this.#take(word)
@@ -245,32 +251,32 @@ export class ArgumentFiller {
   }
 
   #findChoice(options: readonly string[]): string | undefined {
-    for (const word of this.#unused(({ term }) => !isGrammar(term) && term !== 'unknown')) {
+    for (const word of this.#listUnused(({ term }) => !isGrammar(term) && term !== 'unknown')) {
       const isMeant = (option: string): boolean =>
         word.thing?.kind === 'system'
           ? option.startsWith(`${word.text.toLowerCase()}-`)
           : this.#context.lexicon.find(option)?.term === word.term
 
       const version = this.#words[this.#words.indexOf(word) + 1]?.text ?? ''
-      const meant = options.filter(isMeant)
-      if (meant.length === 0) continue
+      const meantOptions = options.filter(isMeant)
+      if (meantOptions.length === 0) continue
 
       this.#used.add(word)
-      return meant.find((option) => option.endsWith(`-${version}`)) ?? meant[0]
+      return meantOptions.find((option) => option.endsWith(`-${version}`)) ?? meantOptions[0]
     }
     return undefined
   }
 
-  /** As in `qm clone 9000 200`. */
+  /** A new VMID follows the words that are understood already, as in `qm clone 9000 200`. */
   #findNewVmid(): string | undefined {
-    const [word] = this.#things(['number']).filter(
-      (one) => one.text.length >= 3 && followsUsedWord(one, this.#words, this.#used),
+    const [word] = this.#listThings(['number']).filter(
+      (candidate) => candidate.text.length >= 3 && followsUsedWord(candidate, this.#words, this.#used),
     )
     return word && this.#take(word)
   }
 
   #findGuest(name: string): string | undefined {
-    const [word] = this.#things(name === 'template' ? ['template'] : ['guest', 'template'])
+    const [word] = this.#listThings(name === 'template' ? ['template'] : ['guest', 'template'])
     if (word) {
       this.emptyPlaces.delete('guest')
       return this.#take(word)
@@ -280,7 +286,7 @@ export class ArgumentFiller {
 
   /** "the debian template" is the only template whose name begins so. */
   #findTemplateOfSystem(): string | undefined {
-    const [word] = this.#things(['system'])
+    const [word] = this.#listThings(['system'])
     if (!word || this.#words.some(({ term }) => term === 'iso')) return undefined
 
     const isOfSystem = ({ template, name }: NamedGuest): boolean =>
@@ -295,8 +301,8 @@ export class ArgumentFiller {
 
   #findNode(): string | undefined {
     // In "restart web on pve1" and "move web from pve1", the node only says where the guest is.
-    for (const word of this.#things(['node'])) {
-      const before = this.#before(word)
+    for (const word of this.#listThings(['node'])) {
+      const before = this.#wordBefore(word)
       const isOrigin = /^(?:from|off|of|del?|desde)$/i.test(before?.text ?? '')
       const isLocation = word.thing?.value === this.guest?.node && before?.term === 'filler'
       if ('guest' in this.values && (isOrigin || isLocation)) this.#used.add(word)
@@ -305,16 +311,17 @@ export class ArgumentFiller {
     // For a command on many guests, a node means all guests on it. Only a phrase can say so.
     if ('vmids' in this.#command.args.shape && !this.emptyPlaces.has('node')) return undefined
 
-    const nodes = this.#things(['node'])
-    const word = nodes.find((one) => this.#before(one)?.term === 'to') ?? nodes[0]
+    const nodes = this.#listThings(['node'])
+    const word = nodes.find((candidate) => this.#wordBefore(candidate)?.term === 'to') ?? nodes[0]
     return word && this.#take(word)
   }
 
   /** "restart web and db" is one command on both. */
   #findMoreGuests(): string | undefined {
     const first = this.guest
-    const isListed = (word: Word): boolean => this.#before(word)?.term === 'and' || !!this.#before(word)?.thing?.guest
-    const others = this.#things(['guest']).filter((word) => word.term === 'value' && isListed(word))
+    const isListed = (word: Word): boolean =>
+      this.#wordBefore(word)?.term === 'and' || !!this.#wordBefore(word)?.thing?.guest
+    const others = this.#listThings(['guest']).filter((word) => word.term === 'value' && isListed(word))
     if (!first || others.length === 0) return undefined
 
     for (const word of others) this.#used.add(word)
@@ -324,7 +331,9 @@ export class ArgumentFiller {
 
   /** The name of a new guest, snapshot or host. A name that can be given by position is the subject of its command. */
   #fillNewName(): void {
-    const name = this.#command.positionals?.find((one) => ['name', 'host'].includes(one) && !(one in this.values))
+    const name = this.#command.positionals?.find(
+      (candidate) => ['name', 'host'].includes(candidate) && !(candidate in this.values),
+    )
     const word = name === undefined ? undefined : this.#findNewName()
     if (name === undefined || !word) return
 
@@ -335,7 +344,7 @@ export class ArgumentFiller {
   #findNewName(): Word | undefined {
     // A command that takes no guest may be given the name of one, and then says that the name is in use.
     const takesGuest = this.guest !== undefined || 'guest' in this.#command.args.shape
-    const takenNames = takesGuest ? [] : this.#things(['guest'])
+    const takenNames = takesGuest ? [] : this.#listThings(['guest'])
     const takenName = takenNames.find((word) => followsUsedWord(word, this.#words, this.#used))
     return findNewName(this.#words, this.#used) ?? takenName
   }

@@ -27,8 +27,14 @@ export interface Reading {
   score: number
 }
 
-/** `sure`: the first reading is meant. `unsure`: one of them may be. `refrain`: it speaks of a change and asks for none. */
-type Verdict = 'sure' | 'unsure' | 'refrain' | 'nothing'
+type Verdict =
+  /** The first reading is meant. */
+  | 'sure'
+  /** One of the readings may be meant. */
+  | 'unsure'
+  /** The sentence speaks of a change without asking for it, as in "do not stop db". */
+  | 'refrain'
+  | 'nothing'
 
 export interface Interpretation {
   verdict: Verdict
@@ -40,9 +46,9 @@ export interface Interpretation {
 
 type Decision = Omit<Interpretation, 'hasUnknownWords'>
 
-const mostReadings = 3
+const maxReadings = 3
 
-const leastScores = {
+const minScores = {
   /** From here on a read is answered at once. */
   sure: 0.55,
   /** The same in a sentence with a negation or a condition. */
@@ -52,12 +58,12 @@ const leastScores = {
 }
 
 /** The more a change can harm, the more of the sentence it must account for. */
-const leastScoreOfChange: Record<Risk, number> = { reads: 0.6, changes: 0.58, endangers: 0.62, destroys: 0.74 }
+const minScoreOfChange: Record<Risk, number> = { reads: 0.6, changes: 0.58, endangers: 0.62, destroys: 0.74 }
 
 /** How far behind the first reading another one is still offered. A second change must fit as well as the first. */
 const margins = { read: 0.15, change: 0.005 }
 
-/** @param inventory what the person may see of the cluster. Absent: it could not be read. */
+/** @param inventory what the person may see of the cluster, if it could be read */
 export function interpret(text: string, catalogue: Catalogue, inventory?: Inventory): Interpretation {
   if (isTooLong(text)) return { verdict: 'nothing', readings: [], hasUnknownWords: true }
 
@@ -74,7 +80,7 @@ export function interpret(text: string, catalogue: Catalogue, inventory?: Invent
 function decide(context: MatchContext): Decision {
   const { sentence, index } = context
   const matches = index
-    .search(sentence.words.flatMap(queryOf))
+    .search(sentence.words.flatMap(toSearchTerms))
     .flatMap((pattern) => matchPattern(pattern, context) ?? [])
     .filter((match) => isPlausible(match, sentence))
     .sort(byLikelihood)
@@ -85,7 +91,7 @@ function decide(context: MatchContext): Decision {
   if (sentence.isHowTo && needsHelp && likeliest.entry.path !== 'help') return explainHow(likeliest, context)
 
   const allowed = matches.filter((match) => !isChange(match) || isRequested(match, context))
-  const readings = selectMatches(allowed).map(readingOf)
+  const readings = selectMatches(allowed).map(toReading)
 
   return { verdict: judge(readings[0], matches, allowed, sentence), readings }
 }
@@ -94,8 +100,8 @@ function decide(context: MatchContext): Decision {
 function judge(first: Reading | undefined, matches: Match[], allowed: Match[], sentence: Sentence): Verdict {
   const isDoubtful = sentence.doubts.length > 0
   const asksWhatIf = allowed[0]?.pattern.terms.includes('if')
-  const leastScore = isDoubtful && !asksWhatIf ? leastScores.sureDespiteDoubt : leastScores.sure
-  if (first && (first.isChange || first.score >= leastScore)) return 'sure'
+  const minScore = isDoubtful && !asksWhatIf ? minScores.sureDespiteDoubt : minScores.sure
+  if (first && (first.isChange || first.score >= minScore)) return 'sure'
 
   // "Do not stop db" is understood well enough, so it is not answered with "which one do you mean?"
   const speaksOfChange = isDoubtful && sentence.words.some(({ form }) => form !== undefined)
@@ -107,7 +113,7 @@ function judge(first: Reading | undefined, matches: Match[], allowed: Match[], s
 export const detectLanguage = (text: string, catalogue: Catalogue): Language | undefined =>
   isTooLong(text) ? undefined : languageOf(readSentence(text, indexOf(catalogue).lexicon, emptyInventory))
 
-function queryOf({ term, form, thing }: Word): string[] {
+function toSearchTerms({ term, form, thing }: Word): string[] {
   const query = [term]
   if (term === 'container') query.push('vm')
   if (form === 'past') query.push('past')
@@ -136,7 +142,7 @@ function isPlausible(match: Match, sentence: Sentence): boolean {
   // Whatever is said about a guest or a node, its card may help.
   if (match.keywords.length === 0 && !isChange(match) && !isGuess) return true
 
-  return score >= (isChange(match) ? leastScoreOfChange[entry.command.risk] : leastScores.possible)
+  return score >= (isChange(match) ? minScoreOfChange[entry.command.risk] : minScores.possible)
 }
 
 const risks: readonly Risk[] = ['reads', 'changes', 'endangers', 'destroys']
@@ -145,14 +151,14 @@ const risks: readonly Risk[] = ['reads', 'changes', 'endangers', 'destroys']
 const countLiteralWords = ({ pattern, keywords }: Match): number =>
   keywords.filter(({ text }) => plain(pattern.text).includes(plain(text))).length
 
-/** Of two readings that fit equally, the one with more of the sentence's words, then the one that risks less. */
+/** Of two readings that fit equally, the one with more of the sentence's words wins, and then the one that risks less. */
 function byLikelihood(a: Match, b: Match): number {
-  const riskOf = ({ entry }: Match): number => risks.indexOf(entry.command.risk)
+  const rankRisk = ({ entry }: Match): number => risks.indexOf(entry.command.risk)
   const lead = b.score - a.score || b.used.size - a.used.size || countLiteralWords(b) - countLiteralWords(a)
-  return lead || riskOf(a) - riskOf(b) || byNeed(a.entry.path, b.entry.path)
+  return lead || rankRisk(a) - rankRisk(b) || byNeed(a.entry.path, b.entry.path)
 }
 
-function readingOf(match: Match): Reading {
+function toReading(match: Match): Reading {
   const { entry, values, score } = match
   const hasAddress = [values.host, values.url].some((value) => /[.:]/.test(value ?? ''))
   return { entry, line: writeLine(entry, values), isChange: isChange(match), hasAddress, score }
@@ -172,12 +178,12 @@ function selectMatches(matches: readonly Match[]): Match[] {
   }
   const isBestOfCommand = (match: Match): boolean => matches.find(({ entry }) => entry === match.entry) === match
 
-  return matches.filter((match) => isClose(match) && isBestOfCommand(match)).slice(0, mostReadings)
+  return matches.filter((match) => isClose(match) && isBestOfCommand(match)).slice(0, maxReadings)
 }
 
 /** "How do I …" is answered with the command's help, and the command itself is one click away. */
 function explainHow(match: Match, { catalogue, sentence }: MatchContext): Decision {
-  const change = readingOf(match)
+  const change = toReading(match)
   const help = catalogue.get('help')
   if (!help) return { verdict: 'nothing', readings: [] }
 

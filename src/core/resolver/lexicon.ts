@@ -1,3 +1,4 @@
+/** Maps the words of both languages to terms. A term is one meaning with many spellings, such as `shutdown` for "halt" and "apagar". */
 import SearchableMap from 'minisearch/SearchableMap'
 import type { Language } from '../language.ts'
 import { editDistance } from '../parsing/closest-matches.ts'
@@ -15,15 +16,15 @@ export interface Meaning {
 }
 
 /** Words that both languages have. */
-const shared: Readonly<Record<string, string>> = { a: 'to', me: 'filler', no: 'not', d: 'filler' }
+const sharedWords: Readonly<Record<string, string>> = { a: 'to', me: 'filler', no: 'not', d: 'filler' }
 
 /** These English words are no part of a command, so a line with them is English. */
 const englishSmallTalk = ['hello', 'thanks', 'abilities', 'newcomer']
 
 const shortestCorrectedWord = 4
-const shortestWordWithTwoSlips = 8
+const shortestWordWithTwoTypos = 8
 
-const listed = (text: string): string[] => text.split(',').map((entry) => entry.trim())
+const splitList = (text: string): string[] => text.split(',').map((entry) => entry.trim())
 
 /** The meanings of all known words and expressions. */
 export class Lexicon {
@@ -32,7 +33,7 @@ export class Lexicon {
   readonly #spellings = new SearchableMap<Meaning>()
 
   constructor() {
-    for (const [word, term] of Object.entries(shared)) this.#meanings.set(word, { term })
+    for (const [word, term] of Object.entries(sharedWords)) this.#meanings.set(word, { term })
 
     this.#addWords(english, 'en')
     this.#addWords(spanish, 'es')
@@ -49,13 +50,13 @@ export class Lexicon {
 
   /**
    * Adds a word of a command or of a phrase, unless it is known.
-   * @param term what it stands for. Absent: it is a term of its own.
+   * @param term what it stands for, unless it is a term of its own
    */
   learn(word: string, language: Language, term?: string): void {
     if (this.find(word)) return
 
     const singular = word.replace(/(?<=\w\w[^su])s$/, '')
-    const meaning = meaningOf(term ?? singular, language)
+    const meaning = toMeaning(term ?? singular, language)
     this.#add(word, meaning)
     this.#add(singular, meaning)
   }
@@ -64,28 +65,28 @@ export class Lexicon {
   correct(typed: string): Meaning | undefined {
     if (typed.length < shortestCorrectedWord || !/^[a-z-]{1,24}$/.test(typed)) return undefined
 
-    const mostSlips = typed.length < shortestWordWithTwoSlips ? 1 : 2
+    const maxTypos = typed.length < shortestWordWithTwoTypos ? 1 : 2
     // The library counts two swapped letters as two edits, and `editDistance` as one.
     const candidates = [...this.#spellings.fuzzyGet(typed, 2)]
-      .map(([word, [meaning]]) => ({ word, meaning, slips: editDistance(typed, word) }))
-      .filter(({ word, slips }) => word[0] === typed[0] && slips <= mostSlips)
+      .map(([word, [meaning]]) => ({ word, meaning, typos: editDistance(typed, word) }))
+      .filter(({ word, typos }) => word[0] === typed[0] && typos <= maxTypos)
 
     const [likeliest] = candidates.sort(
-      (a, b) => a.slips - b.slips || rankSlip(typed, a.word) - rankSlip(typed, b.word),
+      (a, b) => a.typos - b.typos || rankTypo(typed, a.word) - rankTypo(typed, b.word),
     )
     return likeliest?.meaning
   }
 
   #addWords({ fillers, grammar, words }: Vocabulary, language: Language): void {
     for (const [term, entries] of Object.entries({ ...grammar, filler: fillers })) {
-      for (const entry of listed(entries)) {
+      for (const entry of splitList(entries)) {
         if (!this.#meanings.has(entry)) this.#meanings.set(entry, { term, language })
       }
     }
 
     for (const [term, entries] of Object.entries(words)) {
-      const meaning = englishSmallTalk.includes(term) ? { term, language } : meaningOf(term, language)
-      for (const entry of listed(entries)) this.#add(entry, meaning)
+      const meaning = englishSmallTalk.includes(term) ? { term, language } : toMeaning(term, language)
+      for (const entry of splitList(entries)) this.#add(entry, meaning)
     }
   }
 
@@ -93,8 +94,8 @@ export class Lexicon {
     // One spelling can be two forms, and an imperative of any verb comes first: "respaldo" is a noun.
     for (const form of ['imperative', 'present', 'past'] as const) {
       for (const [term, entries] of Object.entries(actions)) {
-        const meaning = { ...meaningOf(term, language), form }
-        for (const entry of listed(entries)) this.#addVerb(entry, conjugate, meaning)
+        const meaning = { ...toMeaning(term, language), form }
+        for (const entry of splitList(entries)) this.#addVerb(entry, conjugate, meaning)
       }
     }
   }
@@ -128,10 +129,10 @@ const grammarTerms = new Set(['filler', ...Object.keys(english.grammar)])
 /** Whether a term gives a sentence its form and not its subject. */
 export const isGrammar = (term: string): boolean => grammarTerms.has(term)
 
-const meaningOf = (term: string, language: Language): Meaning => (language === 'es' ? { term, language } : { term })
+const toMeaning = (term: string, language: Language): Meaning => (language === 'es' ? { term, language } : { term })
 
-/** Swapped letters are the likeliest slip, then a missing letter. */
-function rankSlip(typed: string, word: string): number {
+/** Swapped letters are the likeliest typo, then a missing letter. */
+function rankTypo(typed: string, word: string): number {
   const sorted = (text: string): string => [...text].sort().join('')
   if (sorted(typed) === sorted(word)) return 0
   return word.length > typed.length ? 1 : 2

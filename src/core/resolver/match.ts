@@ -12,7 +12,7 @@ import { isUnknown, type Word } from './words.ts'
 export interface MatchContext extends FillContext {
   catalogue: Catalogue
   index: PhraseIndex
-  /** False if the cluster could not be read, so that any unknown word may be a name. */
+  /** If the cluster could not be read, no names are known, and any unknown word may be one. */
   areNamesKnown: boolean
 }
 
@@ -38,6 +38,7 @@ export interface Match {
 /** People leave out these words of a command's name: "nodes" is "node list". In a phrase, only `show` may be left out. */
 const optionalTerms = ['list', 'show', 'status']
 
+/** Each circumstance multiplies the score of a match, or the weight of a word that is left over. */
 const factors = {
   missingOptionalTerm: 0.96,
   emptyGuestPlace: 0.8,
@@ -69,13 +70,13 @@ const kindTerms: Readonly<Record<string, readonly string[]>> = {
   cores: ['cores'],
 }
 
-/** Undefined if the sentence lacks a word that the phrase needs. */
+/** Fills a phrase from the sentence and scores it. There is no match if the sentence lacks a word that the phrase needs. */
 export function matchPattern(pattern: Pattern, context: MatchContext): Match | undefined {
   const { sentence } = context
   const keywords = pattern.terms.flatMap((term) => sentence.words.find((word) => standsFor(word, term, pattern)) ?? [])
-  const lacking = pattern.terms.filter((term) => !keywords.some((word) => standsFor(word, term, pattern)))
+  const missingTerms = pattern.terms.filter((term) => !keywords.some((word) => standsFor(word, term, pattern)))
   const optional = pattern.text === pattern.entry.path ? optionalTerms : ['show']
-  if (!lacking.every((term) => optional.includes(term))) return undefined
+  if (!missingTerms.every((term) => optional.includes(term))) return undefined
 
   const used = new Set(keywords)
   const asides = findAsides(sentence, keywords)
@@ -94,14 +95,14 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
   for (const word of announced.filter(({ term }) => term === 'vm' || term === 'node')) used.add(word)
 
   const emptyPlaces = [...filler.emptyPlaces]
-  const isIncomplete = emptyPlaces.length > 0 || (lacking.length > 0 && used.size === keywords.length)
+  const isIncomplete = emptyPlaces.length > 0 || (missingTerms.length > 0 && used.size === keywords.length)
   const hasOnlyVagueWords = keywords.every(({ term }) => isVague(term))
   if (used.size === 0 || (hasOnlyVagueWords && isIncomplete)) return undefined
 
   const entry = chooseEntry(pattern, filler, context)
   const match = { pattern, entry, values: filler.values, keywords, used, asides, hasGuessedName, emptyPlaces }
-  const score = coverageOf(match, context) * completenessOf(match, sentence)
-  return { ...match, score: score * factors.missingOptionalTerm ** lacking.length }
+  const score = scoreCoverage(match, context) * scoreCompleteness(match, sentence)
+  return { ...match, score: score * factors.missingOptionalTerm ** missingTerms.length }
 }
 
 function standsFor(word: Word, term: string, { entry }: Pattern): boolean {
@@ -115,10 +116,13 @@ const isTarget = ({ thing, term }: Word): boolean => term === 'value' && (thing?
 /** The words of the clauses that have no keyword and say something of their own. A clause that gives an order is no aside. */
 function findAsides({ words, requested }: Sentence, keywords: readonly Word[]): Set<Word> {
   const isAside = (clause: number): boolean => {
-    const own = words.filter((word) => word.clause === clause)
-    const [first] = own.filter(({ term }) => !['filler', 'please', 'and'].includes(term))
+    const clauseWords = words.filter((word) => word.clause === clause)
+    const [first] = clauseWords.filter(({ term }) => !['filler', 'please', 'and'].includes(term))
     if (first?.form === 'imperative' && requested.has(first)) return false
-    return own.some(({ term }) => term !== 'value' && !isGrammar(term)) && !own.some((word) => keywords.includes(word))
+    return (
+      clauseWords.some(({ term }) => term !== 'value' && !isGrammar(term)) &&
+      !clauseWords.some((word) => keywords.includes(word))
+    )
   }
 
   return new Set(keywords.length === 0 ? [] : words.filter(({ clause }) => isAside(clause)))
@@ -136,8 +140,10 @@ function fillPairs(
 
     try {
       const found = catalogue.findExact(tokenize(`${path} ${word.thing.value}`))
-      const [name, value] =
-        Object.entries(found ? assignArguments(found.rest, found.entry.command).values : {})[0] ?? []
+      if (!found) continue
+
+      const { values } = assignArguments(found.rest, found.entry.command)
+      const [name, value] = Object.entries(values)[0] ?? []
       // The parser takes a pair with an unknown key for a positional value.
       if (name === undefined || value === undefined || value === word.thing.value) continue
 
@@ -155,10 +161,9 @@ function fillPairs(
  * that name. Returns whether it did.
  */
 function guessName(filler: ArgumentFiller, words: readonly Word[], used: Set<Word>, context: MatchContext): boolean {
-  const place = ['guest', 'node'].find((one) => filler.emptyPlaces.has(one))
-  const [only, second] = words.filter(
-    (word) => !used.has(word) && ((isUnknown(word) && !word.thing) || word.thing?.kind === 'number'),
-  )
+  const place = ['guest', 'node'].find((kind) => filler.emptyPlaces.has(kind))
+  const mayBeName = (word: Word): boolean => (word.thing ? word.thing.kind === 'number' : isUnknown(word))
+  const [only, second] = words.filter((word) => !used.has(word) && mayBeName(word))
   if (place === undefined || !only || second || !/^[\w.-]+$/.test(only.text)) return false
 
   const before = words[words.indexOf(only) - 1]
@@ -177,10 +182,10 @@ function chooseEntry({ entry }: Pattern, { guest }: ArgumentFiller, { sentence, 
   return forContainers?.file === entry.file ? forContainers : entry
 }
 
-type Parts = Omit<Match, 'score'>
+type UnscoredMatch = Omit<Match, 'score'>
 
 /** The words that neither the phrase nor its arguments account for. */
-export function leftOver({ keywords, used }: Parts, { words }: Sentence): Word[] {
+export function leftOver({ keywords, used }: UnscoredMatch, { words }: Sentence): Word[] {
   const kinds = [...used].flatMap((word) => (keywords.includes(word) ? [] : (kindTerms[word.thing?.kind ?? ''] ?? [])))
   const accounted = new Set([...kinds, ...keywords.map(({ term }) => term)])
   const values = [...used].map(({ thing }) => thing?.value)
@@ -190,7 +195,7 @@ export function leftOver({ keywords, used }: Parts, { words }: Sentence): Word[]
   return words.filter((word) => !used.has(word) && !isRepeated(word))
 }
 
-function coverageOf(match: Parts, { sentence, index }: MatchContext): number {
+function scoreCoverage(match: UnscoredMatch, { sentence, index }: MatchContext): number {
   const related = index.termsOf(match.pattern.entry)
 
   let leftWeight = 0
@@ -204,7 +209,7 @@ function coverageOf(match: Parts, { sentence, index }: MatchContext): number {
   return usedWeight / (usedWeight + leftWeight)
 }
 
-function completenessOf(match: Parts, { isHowTo }: Sentence): number {
+function scoreCompleteness(match: UnscoredMatch, { isHowTo }: Sentence): number {
   const { entry, values, used, keywords, hasGuessedName, emptyPlaces } = match
   let factor = hasGuessedName ? factors.guessedName : 1
 

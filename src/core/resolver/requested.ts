@@ -6,7 +6,7 @@ import { isVague } from './weights.ts'
 import { isUnknown, type Word } from './words.ts'
 
 /** Words that ask to see something. */
-const lookingTerms = ['list', 'show', 'status', 'check']
+const viewingTerms = ['list', 'show', 'status', 'check']
 
 /** These give the reason for a change: "restart web it hangs". */
 const harmlessTerms = ['unknown', 'node', 'trouble', 'down', 'failed', 'stopped', 'load', 'force', 'ack', 'help']
@@ -63,12 +63,12 @@ function canBeLeftOut(word: Word, match: Match, relatedTerms: ReadonlySet<string
   const { term, thing, isCorrected } = word
   if (term === 'past' || term === 'later') return relatedTerms.has(term)
   if (isCorrected) return true
-  if (lookingTerms.includes(term)) return isQuestion(match)
+  if (viewingTerms.includes(term)) return isQuestion(match)
 
   // A change never drops a name, a size or a time that was typed.
   if (term === 'value') return thing?.kind === 'number' || thing?.kind === 'system'
   if (term === 'vm' && !isPlural(word)) return true
-  if (term === 'cluster') return relatedTerms.has(term) || [...match.used].some((one) => one.thing)
+  if (term === 'cluster') return relatedTerms.has(term) || [...match.used].some((usedWord) => usedWord.thing)
 
   // Any other known word asks for something else: "stop the backup of web" does not stop web.
   return isGrammar(term) || isVague(term) || harmlessTerms.includes(term) || relatedTerms.has(term)

@@ -13,7 +13,7 @@ export interface Word extends Meaning {
   /** As it was typed, without punctuation. */
   text: string
   thing?: Thing
-  /** Its term or its thing was found by correcting a slip, so it may be something else. */
+  /** Its term or its thing was found by correcting a typo, so it may be something else. */
   isCorrected?: true
   /** Punctuation and words such as "because" begin the next clause. */
   clause: number
@@ -21,7 +21,7 @@ export interface Word extends Meaning {
   endIndex: number
 }
 
-/** A corrected word may be no slip at all, but a name that the cluster does not have yet. */
+/** A corrected word may be no typo at all, but a name that the cluster does not have yet. */
 export const isUnknown = ({ term, isCorrected }: Word): boolean => term === 'unknown' || isCorrected === true
 
 interface Piece {
@@ -33,32 +33,32 @@ interface Piece {
 }
 
 /** A longer text is no request. The limit also bounds the time that a line takes. */
-const mostWords = 60
-const longestWord = 300
+const maxWords = 60
+const maxWordLength = 300
 /** Correcting is slow, and a line with more unknown words is about something else. */
-const mostCorrectedWords = 8
-const longestExpression = 5
+const maxCorrectedWords = 8
+const maxExpressionWords = 5
 /** In "turn the web vm off", three words stand between the verb and its particle. */
-const widestGap = 3
+const maxParticleGap = 3
 
 const closingPunctuation = "?!.,;:…)`'”’»"
 
-const piecesOf = (sentence: string): RegExpExecArray[] => [...sentence.matchAll(/[^\s"]{0,300}"[^"]*"|\S+/g)]
+const matchPieces = (sentence: string): RegExpExecArray[] => [...sentence.matchAll(/[^\s"]{0,300}"[^"]*"|\S+/g)]
 
 export function isTooLong(sentence: string): boolean {
   const pieces = sentence.split(/\s+/).filter(Boolean)
-  return pieces.length > mostWords || pieces.some(({ length }) => length > longestWord)
+  return pieces.length > maxWords || pieces.some(({ length }) => length > maxWordLength)
 }
 
 export function readWords(sentence: string, lexicon: Lexicon, inventory: Inventory): Word[] {
-  const unread = split(sentence).flatMap((piece) => separate(piece, lexicon, inventory))
+  const unread = splitIntoPieces(sentence).flatMap((piece) => splitJoinedCommand(piece, lexicon, inventory))
   const words: Word[] = []
   let clause = 0
 
   while (unread.length > 0) {
     const { length, ...read } = readNext(unread, lexicon, inventory)
-    const mayBeSlip = read.term === 'unknown' && words.filter(isUnknown).length < mostCorrectedWords
-    const found = mayBeSlip ? correct(unread[0]!.key, lexicon, inventory) : read
+    const mayBeTypo = read.term === 'unknown' && words.filter(isUnknown).length < maxCorrectedWords
+    const found = mayBeTypo ? correctTypo(unread[0]!.key, lexicon, inventory) : read
 
     const pieces = unread.splice(0, length)
     const last = pieces.at(-1)!
@@ -75,12 +75,13 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
   return words
 }
 
-function split(sentence: string): Piece[] {
-  return piecesOf(sentence).flatMap(({ 0: typed, index }) => {
+function splitIntoPieces(sentence: string): Piece[] {
+  return matchPieces(sentence).flatMap(({ 0: typed, index }) => {
     const clean = cleanName(typed).replace(/^[¿¡(`'“‘«]+/, '')
     const bareLength = clean.split('').findLastIndex((character) => !closingPunctuation.includes(character)) + 1
     const bare = clean.slice(0, bareLength)
     const punctuation = clean.slice(bareLength)
+
     const text = bare.replace(/^"(.*)"$/s, '$1')
     const piece = { text, key: plain(text).replace(/['’]/g, ''), endIndex: index + typed.length }
     return /[\p{L}\d&]/u.test(text) ? { ...piece, endsClause: /[?!.,;:…]/.test(punctuation) } : []
@@ -88,7 +89,7 @@ function split(sentence: string): Piece[] {
 }
 
 /** Puts back the space that is missing in `vmlist`. */
-function separate(piece: Piece, lexicon: Lexicon, inventory: Inventory): Piece[] {
+function splitJoinedCommand(piece: Piece, lexicon: Lexicon, inventory: Inventory): Piece[] {
   const [, group, verb] = /^(vm|ct|node|ha|ceph|job|task)([a-z]{3,})$/.exec(piece.key) ?? []
   if (group === undefined || verb === undefined || !lexicon.find(verb)) return [piece]
   if (lexicon.find(piece.key) || findName(piece, inventory)) return [piece]
@@ -101,7 +102,7 @@ function separate(piece: Piece, lexicon: Lexicon, inventory: Inventory): Piece[]
 
 type Found = Omit<Word, 'text' | 'clause' | 'endIndex'> & { length: number }
 
-/** What the first of the unread pieces begins. A verb's particle is taken out of `unread`, wherever it stands. */
+/** Reads the word or expression that begins with the first unread piece. A verb's particle is taken out of `unread`, wherever it stands. */
 function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): Found {
   const clauseEnd = unread.findIndex(({ endsClause }) => endsClause)
   const keys = unread.slice(0, clauseEnd === -1 ? undefined : clauseEnd + 1).map(({ key }) => key)
@@ -111,7 +112,7 @@ function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): Foun
   const quantity = findQuantity(keys)
   if (quantity && (!named || quantity.length > 1)) return { term: 'value', ...quantity }
 
-  for (let length = Math.min(longestExpression, keys.length); length > 1; length--) {
+  for (let length = Math.min(maxExpressionWords, keys.length); length > 1; length--) {
     const [verb, ...rest] = keys.slice(0, length)
     const meaning = lexicon.find([verb, ...rest].join(' ')) ?? lexicon.find([verb, '…', ...rest].join(' '))
     if (meaning) return { ...meaning, length }
@@ -139,7 +140,7 @@ const isPreposition = (word: string | undefined, next: string | undefined, lexic
 
 /** Reads "turn web off" as "turn off web". */
 function takeParticle(unread: Piece[], keys: readonly string[], lexicon: Lexicon): Meaning | undefined {
-  for (let index = 2; index <= widestGap + 1 && index < keys.length; index++) {
+  for (let index = 2; index <= maxParticleGap + 1 && index < keys.length; index++) {
     for (const length of [2, 1]) {
       const meaning = lexicon.find([keys[0], '…', ...keys.slice(index, index + length)].join(' '))
       if (!meaning || isPreposition(keys[index + length - 1], keys[index + length], lexicon)) continue
@@ -171,15 +172,16 @@ function readSingle(piece: Piece, named: Thing | undefined, lexicon: Lexicon): O
   if (isOption) return { term: meaning?.term === 'force' ? 'force' : 'filler' }
 
   // A name with a digit or a hyphen, such as `local-lvm`, is not meant as a word.
-  if (named)
-    return /[\d-]/.test(piece.key) ? { term: 'value', thing: named } : { term: 'value', ...meaning, thing: named }
+  if (named && /[\d-]/.test(piece.key)) return { term: 'value', thing: named }
+  if (named) return { term: 'value', ...meaning, thing: named }
+
   const shaped = findByShape(piece.text)
   if (shaped) return { term: 'value', thing: shaped }
   return meaning ?? { term: 'unknown' }
 }
 
-/** The name or the word that is one slip away, if there is one. */
-function correct(key: string, lexicon: Lexicon, inventory: Inventory): Omit<Found, 'length'> {
+/** Finds the name or the word that is one typo away, if there is one. */
+function correctTypo(key: string, lexicon: Lexicon, inventory: Inventory): Omit<Found, 'length'> {
   const mistypedName = findMistypedName(key, inventory)
   if (mistypedName) return { term: 'value', thing: mistypedName, isCorrected: true }
 

@@ -41,6 +41,7 @@ class Speller {
   spellMessage(message: Message): Message {
     const { text, fields, table, error, actions, form } = message
     const spelled = { ...message }
+
     if (text) spelled.text = this.#spellText(text)
     if (fields) spelled.fields = fields.map((field) => this.#spellField(field))
     if (table) spelled.table = { ...table, rows: table.rows.map((row) => this.#spellRow(row)) }
@@ -81,8 +82,9 @@ class Speller {
     const spelled = {
       ...error,
       says: this.#spellSentence(says),
-      hint: this.#spellHint(error) ?? this.#spellText(hint, 'hint'),
+      hint: this.#spellHintIfCommand(error) ?? this.#spellText(hint, 'hint'),
     }
+
     if (commands) spelled.commands = commands.map((line) => this.#spellLine(line))
     if (fields) {
       spelled.fields = Object.fromEntries(Object.entries(fields).map(([key, text]) => [key, this.#spellSentence(text)]))
@@ -90,8 +92,7 @@ class Speller {
     return spelled
   }
 
-  /** Undefined unless the whole hint is one command. */
-  #spellHint({ hint, commands = [] }: MessageError): string | undefined {
+  #spellHintIfCommand({ hint, commands = [] }: MessageError): string | undefined {
     return commands.includes(hint) ? this.#spellLine(hint) : undefined
   }
 
@@ -104,6 +105,7 @@ class Speller {
 
   #spellAction(action: Action): Action {
     if (action.line === undefined) return action
+
     const line = this.#spellLine(action.line)
     return { ...action, line, label: action.label === action.line ? line : action.label }
   }
@@ -119,9 +121,12 @@ class Speller {
   #spellCode(quoted: string, { isAboutYaml }: { isAboutYaml: boolean }): string {
     const code = /^`([^`]+)`$/.exec(quoted)?.[1]
     if (code === undefined) return quoted
+
     if (code === '--explain') return `\`--${spellKey('explain', this.#language)}\``
+
     const key = /^([a-z]+):$/.exec(code)?.[1]
     if (key !== undefined && !isAboutYaml) return `\`${spellKey(key, this.#language)}:\``
+
     const isPair = /^[a-z]+\d?:\S+$/.test(code)
     return `\`${isPair ? this.#spellKeys(code) : this.#spellOffered(code)}\``
   }
@@ -129,6 +134,7 @@ class Speller {
   #spellProse(prose: string, kind: ProseKind): string {
     const spellRow = (row: string): string => {
       if (isShellLine(row)) return row
+
       let spelled = ''
       let from = 0
       for (const { line, start } of findLinesInProse(row, kind, this.#catalogue)) {
@@ -137,6 +143,7 @@ class Speller {
       }
       return spelled + this.#spellKeys(row.slice(from))
     }
+
     return prose.split('\n').map(spellRow).join('\n')
   }
 
@@ -147,16 +154,16 @@ class Speller {
       .replace(keyPattern, (key) => spellKey(key, this.#language))
   }
 
-  /** Undefined if no command has this key. */
+  /** Spells `key:value`, if some command has this key. */
   #spellPair(name: string, value: string): string | undefined {
     const schemas = this.#catalogue.entries.flatMap(({ command }) => findArg(command.args, name) ?? [])
     const option = value === 'yes' ? 'true' : value
-    const schema = schemas.find((one) => describeArg(one).options?.includes(option)) ?? schemas[0]
+    const schema = schemas.find((candidate) => describeArg(candidate).options?.includes(option)) ?? schemas[0]
     return schema && `${spellKey(name, this.#language)}:${spellValue({ name, schema }, option, this.#language)}`
   }
 
   #spellOffered(line: string): string {
-    // It is offered to people who do not read Spanish.
+    // This command stays English, because it is offered to people who do not read Spanish.
     if (line.endsWith('language en')) return line
 
     const spelled = this.#spellLine(line)
