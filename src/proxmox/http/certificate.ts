@@ -24,29 +24,32 @@ export function lookAtCertificate(endpoint: string, trust: TlsTrust, timeoutMs: 
   const url = new URL(endpoint)
   const { port, protocol, host } = url
   const hostname = hostOf(url)
-  let shown: X509Certificate | undefined
+
+  let trustedCertificate: X509Certificate | undefined
   const connect = trustingConnector(trust, timeoutMs, (certificate) => {
-    shown = certificate
+    trustedCertificate = certificate
   })
+
   return new Promise((resolve) => {
     // The connector's socket does not keep the process alive, so without this timer a command would end before the answer.
     const timer = setTimeout(() => resolve({ kind: 'silent', why: 'ETIMEDOUT' }), 2 * timeoutMs)
     connect({ hostname, port: port || '443', protocol, host }, (error, socket) => {
       clearTimeout(timer)
-      if (error) return resolve(refusal(error))
+      if (error) return resolve(describeFailure(error))
+
       socket.destroy()
-      if (!shown) return resolve({ kind: 'other-certificate', got: undefined })
-      resolve({ kind: 'trusted', ...describe(shown) })
+      if (!trustedCertificate) return resolve({ kind: 'other-certificate', got: undefined })
+      resolve({ kind: 'trusted', ...describeCertificate(trustedCertificate) })
     })
   })
 }
 
-const matchesNothing = '00'.repeat(32)
+const impossibleFingerprint = '00'.repeat(32)
 
 /** The certificate that a node shows, regardless of its issuer, so that a person can compare it. Sends nothing. */
 export async function readCertificate(endpoint: string, timeoutMs: number): Promise<Certificate | { why: string }> {
   // A refused pin names the fingerprint, so there is no need for a connector that accepts every certificate.
-  let look = await lookAtCertificate(endpoint, { fingerprints: [matchesNothing] }, timeoutMs)
+  let look = await lookAtCertificate(endpoint, { fingerprints: [impossibleFingerprint] }, timeoutMs)
   if (look.kind === 'other-certificate' && look.got !== undefined) {
     look = await lookAtCertificate(endpoint, { fingerprints: [look.got] }, timeoutMs)
   }
@@ -54,14 +57,14 @@ export async function readCertificate(endpoint: string, timeoutMs: number): Prom
 }
 
 /** Node gives no subject for a certificate that has only alternative names. */
-const describe = ({ fingerprint256, subject = '', issuer = '', validTo }: X509Certificate): Certificate => ({
+const describeCertificate = ({ fingerprint256, subject = '', issuer = '', validTo }: X509Certificate): Certificate => ({
   fingerprint: fingerprint256,
   subject: subject.replaceAll('\n', ', '),
   issuer: issuer.replaceAll('\n', ', '),
   validUntil: Date.parse(validTo),
 })
 
-function refusal(error: Error): CertificateLook {
+function describeFailure(error: Error): CertificateLook {
   const cause = error instanceof NotConnected ? error.cause : error
   if (cause instanceof CertificateMismatch) return { kind: 'other-certificate', got: cause.got }
   if (cause instanceof CertificateUntrusted) return { kind: 'untrusted', code: cause.code }

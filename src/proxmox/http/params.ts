@@ -7,15 +7,16 @@ export function encodeParams(params: Readonly<Record<string, unknown>> | undefin
   const form = new URLSearchParams()
   for (const [name, value] of Object.entries(params ?? {})) {
     if (value === undefined) continue
-    for (const item of Array.isArray(value) ? value : [value]) form.append(name, plain(name, item))
+    for (const item of Array.isArray(value) ? value : [value]) form.append(name, encodeValue(name, item))
   }
   return form.toString()
 }
 
-function plain(name: string, value: unknown): string {
+function encodeValue(name: string, value: unknown): string {
   if (typeof value === 'string') return value
   if (typeof value === 'boolean') return value ? '1' : '0'
   if (typeof value === 'number' && Number.isFinite(value)) return String(value)
+
   const kind = value === null || typeof value === 'number' ? String(value) : typeof value
   throw new TypeError(`parameter ${name}: cannot send ${kind}`)
 }
