@@ -4,7 +4,7 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower, powerOn } from '../../../src/simulator/power.ts'
-import { type Listed, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import { type Listed, realTakeover, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import { DrillWorld, hasAction } from './world.ts'
 
 let world: DrillWorld
@@ -193,7 +193,8 @@ test('a drill whose approver loses the rights stops and restores the node', {
   await until(() => pve1.power === 'off', 'the power loss')
   await worker.kill9()
   // For the next worker the approver is no longer an admin.
-  await installation.worker('ends', { ...more, roles: [{ role: 'operator', who: ['web:operator'] }] })
+  const roles = [{ role: 'operator', who: ['web:operator'] }]
+  await installation.worker('ends', { ...more, roles }, [], realTakeover)
   await installation.expireLocks('ends')
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'warning', title: expect.stringContaining('stopped') })
