@@ -1,6 +1,6 @@
+import { ClusterRecords } from '../../engine/store/cluster-records.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 import type { Seal } from '../../engine/store/seal.ts'
-import { SealedHash } from '../../engine/store/sealed-hash.ts'
 
 /**
  * What Proxmox VE 9 cannot store of an HA group: it accepts no node affinity rule without guests, and has no failback
@@ -23,36 +23,25 @@ export interface Drafts {
 }
 
 /** Stores the drafts in Redis, signed so that they cannot be forged. */
-export class RedisDrafts implements Drafts {
-  readonly #redis: Redis
-  readonly #prefix: string
-  readonly #seal: Seal
-
+export class RedisDrafts extends ClusterRecords<Draft> implements Drafts {
   constructor(redis: Redis, prefix: string, seal: Seal) {
-    this.#redis = redis
-    this.#prefix = prefix
-    this.#seal = seal
-  }
-
-  #key = (cluster: string) => `${this.#prefix}:ha-drafts:${cluster}`
-
-  #hash(cluster: string): SealedHash<Draft> {
-    const key = this.#key(cluster)
-    return new SealedHash({ redis: this.#redis, seal: this.#seal, key, cluster, kind: 'ha-draft', purpose: 'ha draft' })
-  }
-
-  async list(cluster: string): Promise<Draft[]> {
-    const drafts = await this.#hash(cluster).values()
-    return drafts.sort((a, b) => a.name.localeCompare(b.name))
+    super({
+      redis,
+      seal,
+      keyPrefix: `${prefix}:ha-drafts`,
+      kind: 'ha-draft',
+      purpose: 'ha draft',
+      getName: (draft) => draft.name,
+    })
   }
 
   async keep(cluster: string, draft: Draft): Promise<void> {
     // Earlier versions of Quorum let the whole hash expire.
-    await this.#redis.persist(this.#key(cluster))
-    await this.#hash(cluster).set(draft.name, draft)
+    await this.removeExpiry(cluster)
+    await this.save(cluster, draft)
   }
 
   forget(cluster: string, name: string): Promise<void> {
-    return this.#hash(cluster).delete(name)
+    return this.delete(cluster, name)
   }
 }

@@ -1,6 +1,6 @@
+import { ClusterRecords } from '../../../engine/store/cluster-records.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import type { Seal } from '../../../engine/store/seal.ts'
-import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 
 /** A node that `node drain` has emptied. It gets no new guests until `node undrain`. */
 export interface DrainedNode {
@@ -18,31 +18,15 @@ export interface Drains {
 }
 
 /** Drains are stored in Redis, because the API has no maintenance mode and cannot read the notes of a node that is off. */
-export class RedisDrains implements Drains {
-  readonly #redis: Redis
-  readonly #prefix: string
-  readonly #seal: Seal
-
+export class RedisDrains extends ClusterRecords<DrainedNode> implements Drains {
   constructor(redis: Redis, prefix: string, seal: Seal) {
-    this.#redis = redis
-    this.#prefix = prefix
-    this.#seal = seal
-  }
-
-  #hash(cluster: string): SealedHash<DrainedNode> {
-    const key = `${this.#prefix}:drains:${cluster}`
-    return new SealedHash({ redis: this.#redis, seal: this.#seal, key, cluster, kind: 'drain', purpose: 'drain' })
-  }
-
-  async list(cluster: string): Promise<DrainedNode[]> {
-    return (await this.#hash(cluster).values()).sort((a, b) => a.node.localeCompare(b.node))
-  }
-
-  save(cluster: string, drain: DrainedNode): Promise<void> {
-    return this.#hash(cluster).set(drain.node, drain)
-  }
-
-  delete(cluster: string, node: string): Promise<void> {
-    return this.#hash(cluster).delete(node)
+    super({
+      redis,
+      seal,
+      keyPrefix: `${prefix}:drains`,
+      kind: 'drain',
+      purpose: 'drain',
+      getName: (drain) => drain.node,
+    })
   }
 }

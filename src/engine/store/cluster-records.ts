@@ -1,0 +1,54 @@
+import type { RecordKind } from './record-monitor.ts'
+import type { Redis } from './redis.ts'
+import type { Seal } from './seal.ts'
+import { SealedHash } from './sealed-hash.ts'
+
+interface Options<T> {
+  redis: Redis
+  seal: Seal
+  /** The hash of a cluster is stored under `KEY_PREFIX:CLUSTER`. */
+  keyPrefix: string
+  kind: RecordKind
+  /** Part of each signature; see `Seal`. */
+  purpose: string
+  /** Returns the name of a record, which is unique within its cluster. */
+  getName(record: T): string
+}
+
+/** Signed, named records in one Redis hash per cluster. They do not expire. */
+export class ClusterRecords<T extends object> {
+  readonly #options: Options<T>
+
+  constructor(options: Options<T>) {
+    this.#options = options
+  }
+
+  /** Lists the records of a cluster, sorted by name. */
+  async list(cluster: string): Promise<T[]> {
+    const { getName } = this.#options
+    const records = await this.#openHash(cluster).values()
+    return records.sort((a, b) => getName(a).localeCompare(getName(b)))
+  }
+
+  save(cluster: string, record: T): Promise<void> {
+    return this.#openHash(cluster).set(this.#options.getName(record), record)
+  }
+
+  delete(cluster: string, name: string): Promise<void> {
+    return this.#openHash(cluster).delete(name)
+  }
+
+  /** Removes the expiry from a hash that an earlier version of Quorum has written with one. */
+  protected async removeExpiry(cluster: string): Promise<void> {
+    await this.#options.redis.persist(this.#hashKey(cluster))
+  }
+
+  #openHash(cluster: string): SealedHash<T> {
+    const { redis, seal, kind, purpose } = this.#options
+    return new SealedHash({ redis, seal, key: this.#hashKey(cluster), cluster, kind, purpose })
+  }
+
+  #hashKey(cluster: string): string {
+    return `${this.#options.keyPrefix}:${cluster}`
+  }
+}
