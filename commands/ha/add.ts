@@ -1,11 +1,17 @@
 import { z } from 'zod'
 import { storagesInUse } from '../../src/cluster/guests/config/parse.ts'
 import { type GuestFacts, guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
-import { disarmedState, readHa, refuseFirst, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
-import { allowedNodes, nodeAffinityOf, preferredNodes } from '../../src/cluster/ha/affinity.ts'
+import {
+  disarmedState,
+  type HaSite,
+  readHa,
+  refuseFirst,
+  refuseWithoutQuorum,
+} from '../../src/cluster/guests/ha-state.ts'
+import { type Affinities, allowedNodes, nodeAffinityOf, preferredNodes } from '../../src/cluster/ha/affinity.ts'
 import { applyChanges, type HaChange, type ResourceSettings } from '../../src/cluster/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
-import { draftsAfter, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
+import { draftsAfter, type Group, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { findStartBlockers, replicasOf } from '../../src/cluster/ha/prediction/start-blockers.ts'
 import { readStartFacts } from '../../src/cluster/ha/prediction/start-facts.ts'
 import { survivesOneFailure } from '../../src/cluster/ha/quorum.ts'
@@ -25,7 +31,7 @@ import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
-import haConfig from '../../workers/ha/ha-config.ts'
+import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
 /**
  * Adds a guest to HA. Proxmox accepts guests that cannot start on another node and fails only when their node does, so the
@@ -136,108 +142,131 @@ export default defineCommand({
       readVoters(proxmox, { signal }),
     ])
     refuseWithoutQuorum(site, cluster)
-    const { guest, sid, state, config } = facts
+
+    const { guest, sid, config } = facts
     const { name, vmid, node } = guest
     const groups = listGroups(site, drafts)
     const groupName = readGroupArgument(groups, args)
     const rule = groupName === 'none' ? undefined : groupName
-    const existing = site.managed.find((one) => one.sid === sid)
-    if (existing) {
-      const options: string[] = []
-      if (existing.state !== args.state) options.push(`state:${args.state}`)
-      if (groups.some((group) => group.name === rule && !group.sids.includes(sid))) options.push(`group:${rule}`)
-      const next = options.length > 0 ? `ha set ${vmid} ${options.join(' ')}` : `why ${vmid}`
-      throw new Refused('ha-already', { name, vmid, next })
-    }
-    const failback = args.failback ?? !groups.find((group) => group.name === rule)?.nofailback
-    const joined = rule === undefined ? [] : joinNodeAffinity(site, drafts, sid, rule)
-    const to = resourceOf({ ...args, prefer: rule, failback }, site.rules !== undefined)
-    const changes: HaChange[] = [{ what: 'resource', id: sid, was: null, to }, ...joined]
+    const group = groups.find((candidate) => candidate.name === rule)
+    refuseIfManaged(site, facts, { state: args.state, group })
+
+    const failback = args.failback ?? !group?.nofailback
+    const settings = buildSettings(site, { ...args, group: rule, failback })
+    const ruleChanges = rule === undefined ? [] : joinNodeAffinity(site, drafts, sid, rule)
+    const changes: HaChange[] = [{ what: 'resource', id: sid, was: null, to: settings }, ...ruleChanges]
     if (rule !== undefined) refuseConflicts(site, changes, rule)
 
     const { affinities } = applyChanges(site, changes)
-    const nodes = site.nodes.map((one) => one.name)
-    const targets = allowedNodes(affinities, sid, nodes)
+    const nodeNames = site.nodes.map((member) => member.name)
+    const targets = allowedNodes(affinities, sid, nodeNames)
+
     const startFacts = await readStartFacts(proxmox, [config], signal)
-    const sections = startFacts.storages
-    const replicas = replicasOf(vmid, config, startFacts)
     const blockers = findStartBlockers(guest, config, startFacts, targets).map(({ code, values }) => ({
       code,
       values: { ...values, name, guest: vmid },
     }))
+    // A template can start nowhere, so `anyway` does not apply to it.
     refuseFirst(blockers.filter(({ code }) => code === 'ha-template' || !args.anyway))
-    const risks = await risksBelow(proxmox, { facts, sections, targets }, signal)
-    const preferred = preferredNodes(affinities, sid, receivingNodes(site))
+
+    const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
+    const risks = await readStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)
+    const move = predictMove(site, facts, { affinities, targets, failback })
+    const hasTooFewNodes = nodeNames.length < 3 && !survivesOneFailure(voters)
     const isDisarmed = disarmedState(site) !== undefined
-    const plan = planChanges(site, changes, words, {
-      clicks: [
-        fill(words.ha.clicks.add, { guest: vmid }),
-        ...(joined.length > 0 ? [fill(words.ha.clicks.rules, { rule })] : []),
-      ],
-      warnings: [
-        ...blockers.map(({ code, values }) => fill(words.errors[code].says, values)),
-        ...(replicas.length > 0 ? [say('replica', { nodes: replicas.map((one) => one.node).join(', ') })] : []),
-        ...risks.map((risk) => describeRisk(risk, words)),
-        ...(args.state === 'started' && state.status === 'stopped' ? [say('starts')] : []),
-        ...(preferred.includes(node) || preferred.length === 0 || (!failback && targets.includes(node))
-          ? []
-          : [say('moves', { node, target: preferred.join(', '), rule: nodeAffinityOf(affinities, sid)?.name })]),
-        ...(nodes.length < 3 && !survivesOneFailure(voters) ? [say('tooFewNodes', { count: nodes.length })] : []),
-        ...(args.failback !== undefined && !site.rules ? [say('noFailback')] : []),
-        ...(isDisarmed ? [words.ha.warnings.disarmed] : []),
-      ],
+
+    const warnings = blockers.map(({ code, values }) => fill(words.errors[code].says, values))
+    if (replicaNodes.length > 0) warnings.push(say('replica', { nodes: replicaNodes.join(', ') }))
+    for (const risk of risks) warnings.push(describeRisk(risk, words))
+    if (args.state === 'started' && facts.state.status === 'stopped') warnings.push(say('starts'))
+    if (move) warnings.push(say('moves', { node, ...move }))
+    if (hasTooFewNodes) warnings.push(say('tooFewNodes', { count: nodeNames.length }))
+    if (args.failback !== undefined && !site.rules) warnings.push(say('noFailback'))
+    if (isDisarmed) warnings.push(words.ha.warnings.disarmed)
+
+    const clicks = [fill(words.ha.clicks.add, { guest: vmid })]
+    if (ruleChanges.length > 0) clicks.push(fill(words.ha.clicks.rules, { rule }))
+
+    const payload: HaConfigPayload = { changes, savedDrafts: draftsAfter(groups, changes) }
+    if (!isDisarmed) payload.awaits = { sid, name, state: args.state }
+
+    const plan = planChanges(site, changes, words, { clicks, warnings })
+    return run(haConfig.job(payload), {
+      title: say('title', { guest: guestTitle(guest) }),
+      running: say('running', { guest: guestTitle(guest) }),
+      ...plan,
+      node,
+      state: { ha: plan.state, node, config: config.digest },
     })
-    return run(
-      haConfig.job({
-        changes,
-        savedDrafts: draftsAfter(groups, changes),
-        ...(isDisarmed ? {} : { awaits: { sid, name, state: args.state } }),
-      }),
-      {
-        title: say('title', { guest: guestTitle(guest) }),
-        running: say('running', { guest: guestTitle(guest) }),
-        ...plan,
-        node,
-        state: { ha: plan.state, node, config: config.digest },
-      },
-    )
   },
 })
 
-interface Wanted {
+/** @throws Refused `ha-already`, which suggests the `ha set` command that does what was asked for */
+function refuseIfManaged(
+  site: HaSite,
+  { sid, guest: { name, vmid } }: GuestFacts,
+  { state, group }: { state: ResourceSettings['state']; group: Group | undefined },
+): void {
+  const resource = site.managed.find((managed) => managed.sid === sid)
+  if (!resource) return
+
+  const differences: string[] = []
+  if (resource.state !== state) differences.push(`state:${state}`)
+  if (group && !group.sids.includes(sid)) differences.push(`group:${group.name}`)
+
+  const next = differences.length > 0 ? `ha set ${vmid} ${differences.join(' ')}` : `why ${vmid}`
+  throw new Refused('ha-already', { name, vmid, next })
+}
+
+interface RequestedSettings {
   state: ResourceSettings['state']
   restart: number
   relocate: number
-  failback?: boolean | undefined
+  failback: boolean
   comment?: string | undefined
-  prefer?: string | undefined
+  group: string | undefined
 }
 
-/** Before Proxmox VE 9 the guest itself names its group. */
-const resourceOf = (
-  { state, restart, relocate, failback = true, comment, prefer }: Wanted,
-  hasRules: boolean,
-): ResourceSettings => ({
-  state,
-  maxRestart: restart,
-  maxRelocate: relocate,
-  ...(hasRules ? { failback } : { group: prefer }),
-  comment,
-})
+function buildSettings(site: HaSite, requested: RequestedSettings): ResourceSettings {
+  const { state, restart: maxRestart, relocate: maxRelocate, failback, group, comment } = requested
+  if (site.rules) return { state, maxRestart, maxRelocate, failback, comment }
 
-/** Risks that Proxmox does not mention: nodes that cannot reach a disk now, and storages without redundancy. */
-async function risksBelow(
+  // Before Proxmox VE 9 the guest itself names its group, and failback is a setting of that group.
+  return { state, maxRestart, maxRelocate, group, comment }
+}
+
+/** Finds out whether HA migrates the guest as soon as it manages it, and to which nodes. */
+function predictMove(
+  site: HaSite,
+  { sid, guest }: GuestFacts,
+  { affinities, targets, failback }: { affinities: Affinities; targets: readonly string[]; failback: boolean },
+): { target: string; rule: string | undefined } | undefined {
+  const preferred = preferredNodes(affinities, sid, receivingNodes(site))
+  const hasBetterNode = preferred.length > 0 && !preferred.includes(guest.node)
+  const mayStay = !failback && targets.includes(guest.node)
+  if (!hasBetterNode || mayStay) return undefined
+
+  return { target: preferred.join(', '), rule: nodeAffinityOf(affinities, sid)?.name }
+}
+
+/** Finds risks that Proxmox does not mention: nodes that cannot reach a disk now, and storages without redundancy. */
+async function readStorageRisks(
   proxmox: ProxmoxPort,
-  o: { facts: GuestFacts; sections: readonly StorageConfig[]; targets: readonly string[] },
+  { facts, storages, targets }: { facts: GuestFacts; storages: readonly StorageConfig[]; targets: readonly string[] },
   signal: AbortSignal,
 ): Promise<StorageRisk[]> {
-  const { guest, config } = o.facts
-  const used = [...new Set(storagesInUse(config).map(({ storage }) => storage))]
-  const away = used.flatMap((storage): StorageRisk[] => {
-    const nodes = unreachedOn(storage, o.targets, o.facts)
+  const { guest, config } = facts
+  const usedNames = new Set(storagesInUse(config).map(({ storage }) => storage))
+
+  const risks: StorageRisk[] = []
+  for (const storage of usedNames) {
+    const nodes = unreachedOn(storage, targets, facts)
+    if (nodes.length === 0) continue
+
     const values = { storage, nodes: nodes.join(', '), guests: `${guest.name} (${guest.vmid})` }
-    return nodes.length > 0 ? [{ code: 'unreached', storage, values }] : []
-  })
-  const own = o.sections.filter(({ storage }) => used.includes(storage))
-  return [...away, ...(await redundancyRisks(proxmox, own, o.facts.nodes, signal))]
+    risks.push({ code: 'unreached', storage, values })
+  }
+
+  const usedStorages = storages.filter(({ storage }) => usedNames.has(storage))
+  return [...risks, ...(await redundancyRisks(proxmox, usedStorages, facts.nodes, signal))]
 }

@@ -108,54 +108,61 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
-    const { ha } = words
     const rule = ruleName(args.name)
     const typedNodes = parseNodes(args.order)
     if (!typedNodes) throw new Refused('ha-bad-nodes', { given: args.order, rule })
+
     const site = await readHa(proxmox, signal)
-    const nodes = typedNodes.map((one) => ({ ...one, node: spellNodeName(site.nodes, one.node) }))
+    const nodes = typedNodes.map((ranked) => ({ ...ranked, node: spellNodeName(site.nodes, ranked.node) }))
     refuseWithoutQuorum(site, cluster)
-    if (site.rules?.some((one) => one.rule === rule && one.type === 'resource-affinity')) {
-      throw new Refused('is-a-bond', { rule })
-    }
-    const { failback } = args
+
+    const { strict, failback } = args
+    const isResourceAffinity = site.rules?.some((other) => other.rule === rule && other.type === 'resource-affinity')
+    if (isResourceAffinity) throw new Refused('is-a-bond', { rule })
     if (site.rules && failback !== undefined) throw new Refused('failback-of-guest', { failback: String(failback) })
+
     const sids = args.guests === undefined ? [] : guestsNamed(site, args.guests, cluster).map(sidOf)
-    const wanted = { rule, nodes, strict: args.strict, failback, sids }
-    const changes = withoutUnchanged(site.rules ? [ruleChange(site, wanted)] : groupChanges(site, wanted))
+    const request = { rule, nodes, strict, failback, sids }
+    const changes = withoutUnchanged(
+      site.rules ? [computeRuleChange(site, request)] : computeGroupChanges(site, request),
+    )
     if (changes.length === 0) throw new Refused('ha-nothing-to-change', { what: rule })
+
     const isDraft = changes.some(({ what, to }) => what === 'rule' && to?.sids.length === 0)
-    refuseConflicts(site, changes, rule, isDraft || !site.rules)
-    const listed = nodesText(nodes, ' ')
-    const title = say('title', { nodes: listed, rule })
-    const clicks = [fill(site.rules ? ha.clicks.rules : ha.clicks.groups, { rule })]
-    const savedDrafts = draftsAfter(listGroups(site, await services.drafts.list(cluster)), changes)
+    const mayBeEmpty = isDraft || !site.rules
+    refuseConflicts(site, changes, rule, mayBeEmpty)
+
+    const groups = listGroups(site, await services.drafts.list(cluster))
+    const savedDrafts = draftsAfter(groups, changes)
+    const values = { rule, nodes: nodesText(nodes, ' ') }
+    const clicks = [fill(site.rules ? words.ha.clicks.rules : words.ha.clicks.groups, { rule })]
+
     if (isDraft) {
-      const example = ruleChange(site, { ...wanted, sids: ['vm:ID'] })
+      const exampleChange = computeRuleChange(site, { ...request, sids: ['vm:ID'] })
       return act({
-        title,
+        title: say('title', values),
         shows: [],
         warnings: [say('isDraft')],
-        explain: { shell: [shellCommand(example)], clicks: [ha.clicks.open, ...clicks] },
+        explain: { shell: [shellCommand(exampleChange)], clicks: [words.ha.clicks.open, ...clicks] },
         async act() {
           for (const draft of savedDrafts) await services.drafts.keep(cluster, draft)
-          return { title: say('draftSaved', { rule, nodes: listed }), text: say('draftNext', { rule }) }
+          return { title: say('draftSaved', values), text: say('draftNext', { rule }) }
         },
       })
     }
+
     const isEmptyGroup = !site.rules && sids.length === 0 && site.managed.every(({ group }) => group !== rule)
+    const mayMoveGuests = !isEmptyGroup && failback !== false
     return run(haConfig.job({ changes, savedDrafts }), {
-      title,
-      running: say('running', { nodes: listed, rule }),
-      ...planChanges(site, changes, words, {
-        clicks,
-        warnings: isEmptyGroup || failback === false ? [] : [say('moves')],
-      }),
+      title: say('title', values),
+      running: say('running', values),
+      ...planChanges(site, changes, words, { clicks, warnings: mayMoveGuests ? [say('moves')] : [] }),
     })
   },
 })
 
-interface AffinityArgs {
+/** A setting that is undefined stays as it is, and the guests are added to those that the rule has. */
+interface AffinityRequest {
   rule: string
   nodes: { node: string; priority: number }[]
   strict: boolean | undefined
@@ -163,30 +170,37 @@ interface AffinityArgs {
   sids: string[]
 }
 
-function ruleChange({ rules = [] }: HaSite, { rule, nodes, strict, sids }: AffinityArgs): HaChange {
-  const found = rules.find((one) => one.rule === rule)
-  const was = found ? ruleSettings(found) : null
-  const members = [...new Set([...(was?.sids ?? []), ...sids])].sort()
+function computeRuleChange({ rules = [] }: HaSite, { rule, nodes, strict, sids }: AffinityRequest): HaChange {
+  const existingRule = rules.find((candidate) => candidate.rule === rule)
+  const current = existingRule ? ruleSettings(existingRule) : null
+
+  const currentSids = current?.sids ?? []
+  const memberSids = [...new Set([...currentSids, ...sids])].sort()
   return {
     what: 'rule',
     id: rule,
-    was,
-    to: { kind: 'prefer', sids: members, nodes, strict: strict ?? was?.strict ?? false },
+    was: current,
+    to: { kind: 'prefer', sids: memberSids, nodes, strict: strict ?? current?.strict ?? false },
   }
 }
 
-function groupChanges(
-  { groups = [], managed }: HaSite,
-  { rule, nodes, strict, failback, sids }: AffinityArgs,
-): HaChange[] {
-  const found = groups.find((one) => one.group === rule)
-  const was = found ? groupSettings(found) : null
-  const to = { nodes, strict: strict ?? was?.strict ?? false, nofailback: !(failback ?? !was?.nofailback) }
-  const members = sids.map((sid): HaChange => {
-    const resource = managed.find((one) => one.sid === sid)
+/** Before Proxmox VE 9 the group is saved first, and then each guest names it. */
+function computeGroupChanges({ groups = [], managed }: HaSite, request: AffinityRequest): HaChange[] {
+  const { rule, nodes, strict, failback, sids } = request
+  const existingGroup = groups.find(({ group }) => group === rule)
+  const current = existingGroup ? groupSettings(existingGroup) : null
+
+  const failsBack = failback ?? !current?.nofailback
+  const newSettings = { nodes, strict: strict ?? current?.strict ?? false, nofailback: !failsBack }
+  const changes: HaChange[] = [{ what: 'group', id: rule, was: current, to: newSettings }]
+
+  for (const sid of sids) {
+    const resource = managed.find((candidate) => candidate.sid === sid)
     if (!resource) throw new Refused('ha-not-managed', { rule, sid, guest: numberOf(sid) })
-    const before = settingsOf(resource, false)
-    return { what: 'resource', id: sid, was: before, to: { ...before, group: rule } }
-  })
-  return [{ what: 'group', id: rule, was, to }, ...members]
+
+    const settings = settingsOf(resource, false)
+    changes.push({ what: 'resource', id: sid, was: settings, to: { ...settings, group: rule } })
+  }
+
+  return changes
 }

@@ -8,7 +8,7 @@ import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
-import haConfig from '../../workers/ha/ha-config.ts'
+import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
 /** Removes a guest from HA and from its affinity rules. Its power state does not change. */
 export default defineCommand({
@@ -63,28 +63,32 @@ export default defineCommand({
     const site = await readHa(proxmox, signal)
     refuseWithoutQuorum(site, cluster)
     const { sid, name, title, resource } = findManaged(site, args.guest, cluster)
-    const was = settingsOf(resource, site.rules !== undefined)
-    // The rules first: Proxmox accepts no rule with a guest that HA does not manage.
-    const rules = leaveRules(site.rules ?? [], sid, () => true)
-    const changes: HaChange[] = [...rules, { what: 'resource', id: sid, was, to: null }]
+
+    // The rules change first, because Proxmox accepts no rule with a guest that HA does not manage.
+    const ruleChanges = leaveRules(site.rules ?? [], sid)
+    const settings = settingsOf(resource, site.rules !== undefined)
+    const changes: HaChange[] = [...ruleChanges, { what: 'resource', id: sid, was: settings, to: null }]
+
+    const groups = listGroups(site, await services.drafts.list(cluster))
+    const savedDrafts = draftsAfter(groups, changes)
+
     const isDisarmed = disarmedState(site) !== undefined
-    const savedDrafts = draftsAfter(listGroups(site, await services.drafts.list(cluster)), changes)
-    return run(
-      haConfig.job({ changes, savedDrafts, ...(isDisarmed ? {} : { awaits: { sid, name, state: 'gone' } }) }),
-      {
-        title: say('title', { guest: title }),
-        running: say('running', { guest: title }),
-        ...planChanges(site, changes, words, {
-          clicks: [fill(words.ha.clicks.remove, { sid })],
-          warnings: [
-            say('stays'),
-            ...rules
-              .filter(({ to }) => to === null)
-              .map(({ id }) => say(savedDrafts.some(({ name }) => name === id) ? 'emptied' : 'rule', { rule: id })),
-            ...(isDisarmed ? [say('disarmed')] : []),
-          ],
-        }),
-      },
-    )
+    const payload: HaConfigPayload = { changes, savedDrafts }
+    if (!isDisarmed) payload.awaits = { sid, name, state: 'gone' }
+
+    const warnings = [say('stays')]
+    const deletedRules = ruleChanges.filter(({ to }) => to === null).map(({ id }) => id)
+    for (const rule of deletedRules) {
+      const isKeptAsDraft = savedDrafts.some((draft) => draft.name === rule)
+      warnings.push(say(isKeptAsDraft ? 'emptied' : 'rule', { rule }))
+    }
+    if (isDisarmed) warnings.push(say('disarmed'))
+
+    const clicks = [fill(words.ha.clicks.remove, { sid })]
+    return run(haConfig.job(payload), {
+      title: say('title', { guest: title }),
+      running: say('running', { guest: title }),
+      ...planChanges(site, changes, words, { clicks, warnings }),
+    })
   },
 })

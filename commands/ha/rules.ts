@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { affinitiesOf, type NodeAffinity, nodesText } from '../../src/cluster/ha/affinity.ts'
-import { conflictsOf } from '../../src/cluster/ha/conflicts.ts'
+import { findConflicts } from '../../src/cluster/ha/conflicts.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -55,7 +55,7 @@ export default defineCommand({
     const affinities = affinitiesOf(site)
     const nodes = site.nodes.map(({ name }) => name)
     const managed = site.managed.map(({ sid }) => sid)
-    const conflicts = conflictsOf(affinities, { nodes, managed, mayBeEmpty: site.groups !== undefined })
+    const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty: site.groups !== undefined })
     const ignored = (site.rules ?? []).filter(({ errors: wrong }) => Object.keys(wrong).length > 0)
     const describeNodes = ({ nodes, strict }: Pick<NodeAffinity, 'nodes' | 'strict'>) =>
       say(strict ? 'strictly' : 'prefers', { nodes: nodesText(nodes, ' ') })

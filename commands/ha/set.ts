@@ -1,7 +1,13 @@
 import { z } from 'zod'
-import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import {
+  disarmedState,
+  findManaged,
+  type HaSite,
+  readHa,
+  refuseWithoutQuorum,
+} from '../../src/cluster/guests/ha-state.ts'
 import { nodesText } from '../../src/cluster/ha/affinity.ts'
-import { type HaChange, type ResourceSettings, settingsOf, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
+import { type ResourceSettings, settingsOf, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
@@ -10,7 +16,7 @@ import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
-import haConfig from '../../workers/ha/ha-config.ts'
+import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
 /** Changes the HA settings of a guest that are given, and leaves the others. */
 export default defineCommand({
@@ -97,69 +103,83 @@ export default defineCommand({
     const words = services.words[asker.language]
     const [site, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
     refuseWithoutQuorum(site, cluster)
+
     const { sid, name, vmid, title, resource } = findManaged(site, args.guest, cluster)
-    const { rules } = site
-    if (args.failback !== undefined && !rules) {
-      const own = site.groups?.find(({ group }) => group === resource.group)
-      const nodes = own ? nodesText(own.nodes, ' ') : 'NODES'
-      throw new Refused('ha-no-failback', { group: own?.group ?? 'GROUP', nodes, failback: String(args.failback) })
-    }
-    const entry = site.entries.find((one) => one.sid === sid)
-    const isInError = (entry?.crmState ?? entry?.state) === 'error'
+    const hasRules = site.rules !== undefined
+    if (args.failback !== undefined && !hasRules) refuseFailback(site, resource.group, { failback: args.failback })
+
     // In the state "error" HA accepts only "disabled".
+    const entry = site.entries.find((candidate) => candidate.sid === sid)
+    const isInError = (entry?.crmState ?? entry?.state) === 'error'
     if (isInError && args.state !== 'disabled') throw new Refused('ha-error-first', { name, guest: vmid })
+
     const groups = listGroups(site, drafts)
-    const prefer = readGroupArgument(groups, args)
-    const rule = isNone(prefer) ? undefined : prefer
-    const joined = prefer === undefined ? [] : joinNodeAffinity(site, drafts, sid, rule)
-    const was = settingsOf(resource, rules !== undefined)
-    const to = changeSettings(was, { ...args, prefer: rules ? undefined : prefer })
-    if (rules && prefer !== undefined) {
-      const group = groups.find(({ name }) => name === rule)
-      to.failback = args.failback ?? failbackAfterJoining(resource, groups, group)
+    const groupArgument = readGroupArgument(groups, args)
+    const changesGroup = groupArgument !== undefined
+    const rule = isNone(groupArgument) ? undefined : groupArgument
+    const ruleChanges = changesGroup ? joinNodeAffinity(site, drafts, sid, rule) : []
+
+    const oldSettings = settingsOf(resource, hasRules)
+    const newSettings = changeSettings(oldSettings, { ...args, group: hasRules ? undefined : groupArgument })
+    if (hasRules && changesGroup) {
+      const newGroup = groups.find((group) => group.name === rule)
+      newSettings.failback = args.failback ?? failbackAfterJoining(resource, groups, newGroup)
     }
-    const changes = withoutUnchanged([{ what: 'resource', id: sid, was, to }, ...joined] satisfies HaChange[])
+
+    const changes = withoutUnchanged([{ what: 'resource', id: sid, was: oldSettings, to: newSettings }, ...ruleChanges])
     if (changes.length === 0) throw new Refused('ha-nothing-to-change', { what: name })
     if (rule !== undefined) refuseConflicts(site, changes, rule)
+
     const isDisarmed = disarmedState(site) !== undefined
-    const awaits = args.state === undefined || isDisarmed ? {} : { awaits: { sid, name, state: args.state } }
-    return run(haConfig.job({ changes, savedDrafts: draftsAfter(groups, changes), ...awaits }), {
+    const payload: HaConfigPayload = { changes, savedDrafts: draftsAfter(groups, changes) }
+    if (args.state !== undefined && !isDisarmed) payload.awaits = { sid, name, state: args.state }
+
+    const warnings: string[] = []
+    if (isInError) warnings.push(say('out', { vmid }))
+    if (isDisarmed) warnings.push(words.ha.warnings.disarmed)
+
+    const clicks = [fill(words.ha.clicks.edit, { sid })]
+    for (const { id } of ruleChanges) clicks.push(fill(words.ha.clicks.rules, { rule: id }))
+
+    return run(haConfig.job(payload), {
       title: say('title', { guest: title }),
       running: say('running', { guest: title }),
-      ...planChanges(site, changes, words, {
-        clicks: [
-          fill(words.ha.clicks.edit, { sid }),
-          ...joined.map(({ id }) => fill(words.ha.clicks.rules, { rule: id })),
-        ],
-        warnings: [...(isInError ? [say('out', { vmid })] : []), ...(isDisarmed ? [words.ha.warnings.disarmed] : [])],
-      }),
+      ...planChanges(site, changes, words, { clicks, warnings }),
     })
   },
 })
 
-interface Wanted {
+/** Before Proxmox VE 9 failback is a setting of the group, so the refusal suggests the command that changes the group. */
+function refuseFailback(site: HaSite, groupName: string | undefined, { failback }: { failback: boolean }): never {
+  const group = site.groups?.find((candidate) => candidate.group === groupName)
+  throw new Refused('ha-no-failback', {
+    group: group?.group ?? 'GROUP',
+    nodes: group ? nodesText(group.nodes, ' ') : 'NODES',
+    failback: String(failback),
+  })
+}
+
+interface RequestedSettings {
   state?: ResourceSettings['state'] | undefined
   restart?: number | undefined
   relocate?: number | undefined
   failback?: boolean | undefined
   comment?: string | undefined
-  /** Before Proxmox VE 9: the group. */
-  prefer?: string | undefined
+  /** A guest names its group only before Proxmox VE 9. */
+  group?: string | undefined
 }
-
-const isNone = (text: string | undefined) => text?.toLowerCase() === 'none'
 
 /** Settings that are not given stay as they are; `none` removes a comment or a group. */
-function changeSettings(was: ResourceSettings, wanted: Wanted): ResourceSettings {
-  const { state, restart, relocate, failback, comment, prefer } = wanted
-  const change = (given: string | undefined, before: string | undefined) =>
-    isNone(given) ? undefined : (given ?? before)
+function changeSettings(current: ResourceSettings, requested: RequestedSettings): ResourceSettings {
+  const { state, restart, relocate, failback, comment, group } = requested
   return {
-    state: state ?? was.state,
-    maxRestart: restart ?? was.maxRestart,
-    maxRelocate: relocate ?? was.maxRelocate,
-    failback: failback ?? was.failback,
-    comment: change(comment, was.comment),
-    group: change(prefer, was.group),
+    state: state ?? current.state,
+    maxRestart: restart ?? current.maxRestart,
+    maxRelocate: relocate ?? current.maxRelocate,
+    failback: failback ?? current.failback,
+    comment: isNone(comment) ? undefined : (comment ?? current.comment),
+    group: isNone(group) ? undefined : (group ?? current.group),
   }
 }
+
+const isNone = (text: string | undefined): boolean => text?.toLowerCase() === 'none'

@@ -1,24 +1,43 @@
 import { z } from 'zod'
 import { haTone } from '../../src/cluster/guests/describe-guest.ts'
-import { disarmedState, numberOf, readHa } from '../../src/cluster/guests/ha-state.ts'
+import { disarmedState, type HaSite, numberOf, readHa } from '../../src/cluster/guests/ha-state.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { affinitiesOf, nodeAffinityOf } from '../../src/cluster/ha/affinity.ts'
-import { masterSilence, silentAfterSeconds } from '../../src/cluster/ha/why/why-facts.ts'
+import { secondsSinceManagerUpdate, silentAfterSeconds } from '../../src/cluster/ha/why/why-facts.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { readFromNodes } from '../../src/core/guests/find.ts'
-import { fill } from '../../src/core/language.ts'
-import type { Tone } from '../../src/core/message.ts'
+import { fill, type Values } from '../../src/core/language.ts'
+import type { Field, State, Table, Tone } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { ProxmoxPort, Words } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
+import type { HaEntry } from '../../src/proxmox/port.ts'
 
-/** States of guests that somebody should look at. */
-const troubled = ['error', 'fence', 'recovery', 'freeze', 'not found', 'clearing error flag']
+/** HA states of guests that somebody should look at. */
+const troubledStates = ['error', 'fence', 'recovery', 'freeze', 'not found', 'clearing error flag']
 
-/** States that say what a node is doing, which is unknown while it is offline. */
-const needsNode = ['started', 'starting', 'stopping', 'request_stop', 'migrate', 'relocate']
+/** HA states that say what a node is doing, which is unknown while it is offline. */
+const nodeReportedStates = ['started', 'starting', 'stopping', 'request_stop', 'migrate', 'relocate']
 
 const managerTones = { works: 'good', idle: 'off', managerOffline: 'warning', silent: 'bad' } as const
+
+interface HaStatus {
+  site: HaSite
+  /** The entries of the HA status that stand for guests. */
+  haGuests: HaEntry[]
+  offlineNodes: string[]
+  /** The power state of each guest that HA lists as started, as its own node reports it. */
+  liveStates: Awaited<ReturnType<typeof readFromNodes>>
+  quorum: HaEntry | undefined
+  master: HaEntry | undefined
+  managerState: keyof typeof managerTones
+}
+
+interface Texts {
+  words: Words
+  say(key: string, values?: Values): string
+}
 
 /** The state of HA on one card. A node without quorum answers with outdated data, which the card points out. */
 export default defineCommand({
@@ -100,112 +119,179 @@ export default defineCommand({
   },
   examples: [{ say: 'ha status', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
-    const { ha, labels, nodeStates, guestStates, say: shared } = services.words[asker.language]
     const site = await readHa(proxmox, signal)
     const options = await proxmox.clusterOptions({ signal }).catch(() => undefined)
-    const { entries, manager, managed } = site
     const guests = await withKnownNames(site.guests, services, cluster)
-    const entryOf = (type: (typeof entries)[number]['type']) => entries.find((entry) => entry.type === type)
-    const [quorum, master, fencing] = [entryOf('quorum'), entryOf('master'), entryOf('fencing')]
-    const haGuests = entries.filter(({ type }) => type === 'service')
-    // HA lists a guest as started for minutes after its node has failed, so the nodes themselves are asked.
-    const offline = site.nodes.filter(({ status }) => status === 'offline').map(({ name }) => name)
-    const startedVmids = new Set(
-      haGuests.filter(({ state }) => state === 'started').map(({ sid = '' }) => numberOf(sid)),
-    )
-    const current = await readFromNodes(
-      proxmox,
-      guests.filter(({ vmid, node }) => startedVmids.has(vmid) && !offline.includes(node)),
-    )
-    const describeState = ({ sid = '', node, state = '' }: (typeof entries)[number]): Cell => {
-      const guest = numberOf(sid)
-      const status = current.get(guest)?.status
-      const unreachable: Cell = { text: say('unreachable', { node }), tone: 'unknown' }
-      if (offline.includes(node) && needsNode.includes(state)) return unreachable
-      if (state !== 'started' || status === 'running')
-        return { text: fill((ha.states as Record<string, string>)[state] ?? state, { guest }), tone: haTone(state) }
-      if (status === undefined) return unreachable
-      return { text: say('differs', { status: guestStates[status] }), tone: 'warning' }
-    }
-    const seconds = masterSilence(entries)
-    // `standby` is normal while HA manages no guests. Otherwise it means that the manager is not working.
-    const isDead = fencing?.armedState === 'standby' && haGuests.length > 0 && master !== undefined
-    const armed = (ha.armed as Record<string, string>)[isDead ? 'standbyDead' : (fencing?.armedState ?? 'unsaid')]
-    const recentState = offline.includes(master?.node ?? '') ? 'managerOffline' : 'works'
-    const managerState = seconds <= silentAfterSeconds ? recentState : managed.length > 0 ? 'silent' : 'idle'
-    const states = haGuests.map(({ state = '' }) => state)
-    const isBad = !quorum?.quorate || managerState === 'silent' || states.includes('error')
-    const isOdd =
-      offline.length > 0 ||
-      [...startedVmids].some((vmid) => current.get(vmid)?.status !== 'running') ||
-      Object.values(manager?.nodes ?? {}).some((state) => state !== 'online') ||
-      states.some((state) => troubled.includes(state)) ||
-      disarmedState(site) !== undefined
-    const describeNode = ({ name, status }: (typeof site.nodes)[number]) => {
-      const raw = manager?.nodes[name]
-      if (status === 'offline' && raw !== 'fence') return `${name}: ${nodeStates.offline}`
-      const state = raw === undefined ? nodeStates[status] : ((ha.nodes as Record<string, string>)[raw] ?? raw)
-      const lrm = manager?.lrms[name]
-      const mode = lrm?.mode !== undefined && lrm.mode !== 'active' ? `${lrm.mode} mode` : lrm?.state
-      return `${name}: ${state}${mode === undefined ? '' : ` (${mode})`}`
-    }
-    const affinities = affinitiesOf(site)
-    const describeGuest = (entry: (typeof entries)[number]) => {
-      const { sid = '', node, requestState = '' } = entry
-      const guest = numberOf(sid)
-      const name = guests.find(({ vmid }) => vmid === guest)?.name
-      return [
-        name ? `${name} (${sid})` : sid,
-        node,
-        describeState(entry),
-        (ha.wanted as Record<string, string>)[requestState] ?? requestState,
-        nodeAffinityOf(affinities, sid)?.name ?? '',
-      ]
-    }
-    const columns = [say('guest'), labels.node, labels.status, ha.labels.wanted, ha.labels.prefers]
-    const table = tableOf(columns, haGuests.map(describeGuest), [say('guest'), labels.status])
+    const status = await readStatus(proxmox, { ...site, guests })
 
-    const countOf = (tone: Tone): number => haGuests.filter((entry) => describeState(entry).tone === tone).length
-    const counts = {
-      running: countOf('good'),
-      unknownCount: countOf('unknown'),
-      count: Math.max(haGuests.length, managed.length),
-    }
-    const errorCount = states.filter((state) => state === 'error').length
-    const verdicts: string[] = []
-    if (!quorum?.quorate) verdicts.push(say('noQuorum'))
-    if (offline.length > 0) verdicts.push(say('nodesOffline', { nodes: offline.join(', ') }))
-    else if (managerState === 'silent') verdicts.push(say('managerSilent'))
-    if (disarmedState(site) !== undefined) verdicts.push(say('disarmed'))
-    if (errorCount > 0) verdicts.push(say('inError', { count: errorCount }))
-    if (haGuests.length === 0 && managed.length === 0) verdicts.push(say('unused'))
-    else verdicts.push(say(counts.unknownCount > 0 ? 'countedUnknown' : 'counted', counts))
-
+    const words = services.words[asker.language]
+    const texts: Texts = { words, say }
+    const shutdownPolicy = options ? (options.shutdownPolicy ?? 'conditional') : words.say.unknown
     const card: Answer = {
-      title: say('title', { cluster, verdict: verdicts.join(', ') }),
-      state: isBad ? 'failed' : isOdd ? 'warning' : managed.length === 0 ? 'info' : 'ok',
+      title: say('title', { cluster, verdict: summarize(status, texts) }),
+      state: rateStatus(status),
       fields: [
-        {
-          name: say('quorum'),
-          value: say(quorum?.quorate ? 'has' : 'lost', { node: quorum?.node ?? shared.unknown }),
-          tone: quorum?.quorate ? 'good' : 'bad',
-        },
-        {
-          name: say('manager'),
-          value: master ? say(managerState, { node: master.node, seconds }) : say('noManager'),
-          tone: master ? managerTones[managerState] : 'off',
-        },
-        { name: say('fencing'), value: fill(armed ?? shared.unknown, { mode: fencing?.resourceMode }) },
-        { name: ha.labels.nodes, value: site.nodes.map(describeNode).join('\n') },
-        asDetail({
-          name: ha.labels.policy,
-          value: options ? (options.shutdownPolicy ?? 'conditional') : shared.unknown,
-        }),
+        describeQuorum(status, texts),
+        describeManager(status, texts),
+        describeFencing(status, texts),
+        { name: words.ha.labels.nodes, value: site.nodes.map((node) => describeNode(site, node, words)).join('\n') },
+        asDetail({ name: words.ha.labels.policy, value: shutdownPolicy }),
       ],
     }
 
-    if (haGuests.length > 0) card.table = table
-    else if (managed.length === 0) card.text = say('empty', { nodes: site.nodes.map(({ name }) => name).join(',') })
+    if (status.haGuests.length > 0) {
+      card.table = tabulateGuests(status, texts)
+    } else if (site.managed.length === 0) {
+      card.text = say('empty', { nodes: site.nodes.map(({ name }) => name).join(',') })
+    }
     return answer(card)
   },
 })
+
+async function readStatus(proxmox: ProxmoxPort, site: HaSite): Promise<HaStatus> {
+  const haGuests = site.entries.filter(({ type }) => type === 'service')
+  const offlineNodes = site.nodes.filter(({ status }) => status === 'offline').map(({ name }) => name)
+
+  // HA lists a guest as started for minutes after its node has failed, so the nodes themselves are asked.
+  const startedVmids = listStartedVmids(haGuests)
+  const guestsToAsk = site.guests.filter(
+    ({ vmid, node }) => startedVmids.includes(vmid) && !offlineNodes.includes(node),
+  )
+  const liveStates = await readFromNodes(proxmox, guestsToAsk)
+
+  const quorum = site.entries.find(({ type }) => type === 'quorum')
+  const master = site.entries.find(({ type }) => type === 'master')
+  const managerState = rateManager(site, { isOffline: offlineNodes.includes(master?.node ?? '') })
+  return { site, haGuests, offlineNodes, liveStates, quorum, master, managerState }
+}
+
+function listStartedVmids(haGuests: readonly HaEntry[]): number[] {
+  return haGuests.filter(({ state }) => state === 'started').map(({ sid = '' }) => numberOf(sid))
+}
+
+function rateManager({ entries, managed }: HaSite, { isOffline }: { isOffline: boolean }): HaStatus['managerState'] {
+  const hasRecentUpdate = secondsSinceManagerUpdate(entries) <= silentAfterSeconds
+  if (hasRecentUpdate) return isOffline ? 'managerOffline' : 'works'
+  return managed.length > 0 ? 'silent' : 'idle'
+}
+
+function rateStatus({ site, haGuests, offlineNodes, liveStates, quorum, managerState }: HaStatus): State {
+  const hasGuestInError = haGuests.some(({ state }) => state === 'error')
+  if (!quorum?.quorate || managerState === 'silent' || hasGuestInError) return 'failed'
+
+  const managerNodeStates = Object.values(site.manager?.nodes ?? {})
+  const hasNodeTrouble = offlineNodes.length > 0 || managerNodeStates.some((state) => state !== 'online')
+  const hasGuestTrouble =
+    listStartedVmids(haGuests).some((vmid) => liveStates.get(vmid)?.status !== 'running') ||
+    haGuests.some(({ state = '' }) => troubledStates.includes(state))
+  if (hasNodeTrouble || hasGuestTrouble || disarmedState(site) !== undefined) return 'warning'
+
+  return site.managed.length === 0 ? 'info' : 'ok'
+}
+
+/** Lists what is wrong, then how many guests are running. */
+function summarize(status: HaStatus, texts: Texts): string {
+  const { site, haGuests, offlineNodes, quorum, managerState } = status
+  const { say } = texts
+  const parts: string[] = []
+
+  if (!quorum?.quorate) parts.push(say('noQuorum'))
+  if (offlineNodes.length > 0) parts.push(say('nodesOffline', { nodes: offlineNodes.join(', ') }))
+  else if (managerState === 'silent') parts.push(say('managerSilent'))
+  if (disarmedState(site) !== undefined) parts.push(say('disarmed'))
+
+  const errorCount = haGuests.filter(({ state }) => state === 'error').length
+  if (errorCount > 0) parts.push(say('inError', { count: errorCount }))
+
+  const countGuests = (tone: Tone) =>
+    haGuests.filter((entry) => describeGuestState(status, entry, texts).tone === tone).length
+  const counts = {
+    running: countGuests('good'),
+    unknownCount: countGuests('unknown'),
+    count: Math.max(haGuests.length, site.managed.length),
+  }
+  if (counts.count === 0) parts.push(say('unused'))
+  else parts.push(say(counts.unknownCount > 0 ? 'countedUnknown' : 'counted', counts))
+
+  return parts.join(', ')
+}
+
+function describeQuorum({ quorum }: HaStatus, { words, say }: Texts): Field {
+  const node = quorum?.node ?? words.say.unknown
+  if (quorum?.quorate) return { name: say('quorum'), value: say('has', { node }), tone: 'good' }
+  return { name: say('quorum'), value: say('lost', { node }), tone: 'bad' }
+}
+
+function describeManager({ site, master, managerState }: HaStatus, { say }: Texts): Field {
+  if (!master) return { name: say('manager'), value: say('noManager'), tone: 'off' }
+
+  const value = say(managerState, { node: master.node, seconds: secondsSinceManagerUpdate(site.entries) })
+  return { name: say('manager'), value, tone: managerTones[managerState] }
+}
+
+function describeFencing({ site, haGuests, master }: HaStatus, { words, say }: Texts): Field {
+  const fencing = site.entries.find(({ type }) => type === 'fencing')
+  const armedState = fencing?.armedState ?? 'unsaid'
+
+  // `standby` is normal while HA manages no guests. Otherwise it means that the manager is not working.
+  const isManagerDead = armedState === 'standby' && haGuests.length > 0 && master !== undefined
+  const armedTexts: Record<string, string> = words.ha.armed
+  const text = armedTexts[isManagerDead ? 'standbyDead' : armedState] ?? words.say.unknown
+
+  return { name: say('fencing'), value: fill(text, { mode: fencing?.resourceMode }) }
+}
+
+function describeNode({ manager }: HaSite, { name, status }: HaSite['nodes'][number], words: Words): string {
+  const haState = manager?.nodes[name]
+  if (status === 'offline' && haState !== 'fence') return `${name}: ${words.nodeStates.offline}`
+
+  const state = haState === undefined ? words.nodeStates[status] : translateState(words.ha.nodes, haState)
+
+  // The LRM (local resource manager) is the HA service on each node.
+  const lrm = manager?.lrms[name]
+  const lrmState = lrm?.mode !== undefined && lrm.mode !== 'active' ? `${lrm.mode} mode` : lrm?.state
+  return lrmState === undefined ? `${name}: ${state}` : `${name}: ${state} (${lrmState})`
+}
+
+function tabulateGuests(status: HaStatus, texts: Texts): Table {
+  const { ha, labels } = texts.words
+  const affinities = affinitiesOf(status.site)
+
+  const rows = status.haGuests.map((entry) => {
+    const { sid = '', node, requestState = '' } = entry
+    const name = status.site.guests.find(({ vmid }) => vmid === numberOf(sid))?.name
+    return [
+      name ? `${name} (${sid})` : sid,
+      node,
+      describeGuestState(status, entry, texts),
+      translateState(ha.wanted, requestState),
+      nodeAffinityOf(affinities, sid)?.name ?? '',
+    ]
+  })
+
+  const guestColumn = texts.say('guest')
+  const columns = [guestColumn, labels.node, labels.status, ha.labels.wanted, ha.labels.prefers]
+  return tableOf(columns, rows, [guestColumn, labels.status])
+}
+
+function describeGuestState({ offlineNodes, liveStates }: HaStatus, entry: HaEntry, { words, say }: Texts): Cell {
+  const { sid = '', node, state = '' } = entry
+  const vmid = numberOf(sid)
+
+  const unreachable: Cell = { text: say('unreachable', { node }), tone: 'unknown' }
+  if (offlineNodes.includes(node) && nodeReportedStates.includes(state)) return unreachable
+
+  if (state === 'started') {
+    const liveStatus = liveStates.get(vmid)?.status
+    if (liveStatus === undefined) return unreachable
+    if (liveStatus !== 'running')
+      return { text: say('differs', { status: words.guestStates[liveStatus] }), tone: 'warning' }
+  }
+
+  return { text: fill(translateState(words.ha.states, state), { guest: vmid }), tone: haTone(state) }
+}
+
+/** A state without a translation is shown as Proxmox names it. */
+function translateState(translations: Record<string, string>, state: string): string {
+  return translations[state] ?? state
+}

@@ -3,9 +3,12 @@ import { numberOf, titleOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { nodesText } from '../../src/cluster/ha/affinity.ts'
 import {
   areEqual,
+  type GroupChange,
   GroupSettings,
   groupSettings,
   HaChange,
+  type ResourceChange,
+  type RuleChange,
   ruleSettings,
   settingsOf,
 } from '../../src/cluster/ha/changes.ts'
@@ -17,25 +20,28 @@ import { defineWorker } from '../../src/core/worker.ts'
 /** The HA manager works in rounds of 10 s, and a guest may take a minute to stop. */
 const appliedWithinMs = 180_000
 
+const payloadSchema = z.object({
+  changes: z.array(HaChange),
+  /** What Quorum stores of HA groups on Proxmox VE 9 once the changes are made. */
+  savedDrafts: z.array(GroupSettings.extend({ name: z.string() })).optional(),
+  deletedDrafts: z.array(z.string()).optional(),
+  /** The job waits until HA has brought this guest into this state. */
+  awaits: z
+    .object({
+      sid: z.string(),
+      name: z.string(),
+      state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored', 'gone']),
+    })
+    .optional(),
+})
+export type HaConfigPayload = z.infer<typeof payloadSchema>
+
 /**
  * Changes sections of the HA configuration, in the given order. A section that already is as requested is skipped, and one
  * that somebody else has changed since the plan is refused. Then waits until HA has applied the change.
  */
 export default defineWorker({
-  payload: z.object({
-    changes: z.array(HaChange),
-    /** What Quorum stores of HA groups on Proxmox VE 9 once the changes are made. */
-    savedDrafts: z.array(GroupSettings.extend({ name: z.string() })).optional(),
-    deletedDrafts: z.array(z.string()).optional(),
-    /** Wait until HA has brought this guest into this state. */
-    awaits: z
-      .object({
-        sid: z.string(),
-        name: z.string(),
-        state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored', 'gone']),
-      })
-      .optional(),
-  }),
+  payload: payloadSchema,
   needs: [reads.cluster, { path: '/', privileges: ['Sys.Console'] }],
   locks: () => ['ha'],
   text: {
@@ -82,111 +88,146 @@ export default defineWorker({
   },
   async run({ payload, job, proxmox, drafts, change, step, until, say }) {
     const { changes, awaits, savedDrafts = [], deletedDrafts = [] } = payload
-    for (const [i, one] of changes.entries()) {
-      const verb = one.to ? (one.was ? 'PUT' : 'POST') : 'DELETE'
-      const section = {
-        call: `${verb} /cluster/ha/${one.what}s`,
-        id: one.id,
-        isDone: async () => areEqual((await read(proxmox, one)).settings, one.to),
-        send: () => write(proxmox, one),
+
+    for (const [index, haChange] of changes.entries()) {
+      const request = {
+        call: `${chooseHttpMethod(haChange)} /cluster/ha/${haChange.what}s`,
+        id: haChange.id,
+        isDone: () => isWritten(proxmox, haChange),
+        send: () => writeSection(proxmox, haChange),
       }
-      await change('change', section, i + 1)
+      await change('change', request, index + 1)
     }
+
     for (const draft of savedDrafts) await drafts.keep(job.cluster, draft)
     for (const name of deletedDrafts) await drafts.forget(job.cluster, name)
     if (deletedDrafts.length > 0) return { values: { what: deletedDrafts.join(', '), now: say('deleted') } }
-    const written = { what: idsOf(changes) || savedDrafts.map(({ name }) => name).join(', '), now: say('written') }
-    if (!awaits) return { values: written }
+
+    const changedIds =
+      changes.length > 0 ? [...new Set(changes.map(({ id }) => id))] : savedDrafts.map(({ name }) => name)
+    const writtenValues = { what: changedIds.join(', '), now: say('written') }
+    if (!awaits) return { values: writtenValues }
+
     return step('taken', async () => {
-      const { sid, name, state: wanted } = awaits
-      const wasInError = (await serviceOf(proxmox, sid))?.state === 'error'
-      const look = async () => {
-        const service = await serviceOf(proxmox, sid).catch(() => 'unknown' as const)
-        if (service === 'unknown') return undefined
-        const state = service?.state ?? 'gone'
-        const isDone = state === (wanted === 'enabled' ? 'started' : wanted) || (state === 'error' && !wasInError)
-        return isDone ? { state, node: service?.node } : undefined
+      const { sid, name, state: requestedState } = awaits
+      const wasInError = (await readService(proxmox, sid))?.state === 'error'
+
+      const outcome = await until(() => readOutcome(proxmox, { sid, requestedState, wasInError }), {
+        everyMs: 1000,
+        withinMs: appliedWithinMs,
+      })
+      if (!outcome) {
+        const service = await readService(proxmox, sid).catch(() => undefined)
+        const warning = say('notYet', { state: service?.state ?? '?', guest: numberOf(sid) })
+        return { values: writtenValues, warnings: [warning] }
       }
-      const end = await until(look, { everyMs: 1000, withinMs: appliedWithinMs })
-      if (!end) {
-        const state = (await serviceOf(proxmox, sid).catch(() => undefined))?.state ?? '?'
-        return { values: written, warnings: [say('notYet', { state, guest: numberOf(sid) })] }
-      }
-      if (end.state === 'error') throw new Refused('in-error', { name, guest: numberOf(sid) })
+      if (outcome.state === 'error') throw new Refused('in-error', { name, guest: numberOf(sid) })
+
       return {
-        values: { what: titleOfSid(sid, name), now: say(wanted) },
-        fields: end.node ? [{ name: say('node'), value: end.node }] : [],
+        values: { what: titleOfSid(sid, name), now: say(requestedState) },
+        fields: outcome.node ? [{ name: say('node'), value: outcome.node }] : [],
       }
     })
   },
-  async leftovers({ payload, proxmox, say }) {
-    const lines = payload.changes.map(async (one) =>
-      areEqual((await read(proxmox, one)).settings, one.to) ? [say('left', { what: one.what, id: one.id })] : [],
-    )
-    return (await Promise.all(lines)).flat()
+  async leftovers({ payload: { changes }, proxmox, say }) {
+    const areWritten = await Promise.all(changes.map((change) => isWritten(proxmox, change)))
+    return changes.filter((_, index) => areWritten[index]).map(({ what, id }) => say('left', { what, id }))
   },
 })
 
-const idsOf = (changes: readonly HaChange[]) => [...new Set(changes.map(({ id }) => id))].join(', ')
+function chooseHttpMethod(change: HaChange): 'POST' | 'PUT' | 'DELETE' {
+  if (!change.to) return 'DELETE'
+  return change.was ? 'PUT' : 'POST'
+}
 
-async function serviceOf(proxmox: ProxmoxWriterPort, sid: string) {
+/** Returns the guest's state and node once HA has applied the request, or has failed to. */
+async function readOutcome(
+  proxmox: ProxmoxWriterPort,
+  { sid, requestedState, wasInError }: { sid: string; requestedState: string; wasInError: boolean },
+) {
+  const service = await readService(proxmox, sid).catch(() => 'unreadable' as const)
+  if (service === 'unreadable') return undefined
+
+  const state = service?.state ?? 'gone'
+  // To Proxmox, "enabled" is an alias of "started".
+  const isApplied = state === (requestedState === 'enabled' ? 'started' : requestedState)
+  const hasFailed = state === 'error' && !wasInError
+  return isApplied || hasFailed ? { state, node: service?.node } : undefined
+}
+
+async function readService(proxmox: ProxmoxWriterPort, sid: string) {
   const entries = await proxmox.haStatus()
   return entries.find((entry) => entry.type === 'service' && entry.sid === sid)
 }
 
-/** The current settings of a section, and the digest with which Proxmox detects concurrent changes. */
-async function read(
+async function isWritten(proxmox: ProxmoxWriterPort, change: HaChange): Promise<boolean> {
+  const { settings } = await readSection(proxmox, change)
+  return areEqual(settings, change.to)
+}
+
+/** Reads the current settings of a section, and the digest with which Proxmox detects concurrent changes. */
+async function readSection(
   proxmox: ProxmoxWriterPort,
   { what, id }: HaChange,
 ): Promise<{ settings: HaChange['to']; digest?: string | undefined }> {
   if (what === 'resource') {
     const { haRules } = await proxmox.capabilities()
-    const found = (await proxmox.haResources()).find(({ sid }) => sid === id)
-    return { settings: found ? settingsOf(found, haRules) : null, digest: found?.digest }
+    const resource = (await proxmox.haResources()).find(({ sid }) => sid === id)
+    return { settings: resource ? settingsOf(resource, haRules) : null, digest: resource?.digest }
   }
+
   if (what === 'rule') {
-    const found = (await proxmox.haRules()).find((one) => one.rule === id)
-    return { settings: found ? ruleSettings(found) : null, digest: found?.digest }
+    const rule = (await proxmox.haRules()).find((candidate) => candidate.rule === id)
+    return { settings: rule ? ruleSettings(rule) : null, digest: rule?.digest }
   }
-  const found = (await proxmox.haGroups()).find((one) => one.group === id)
-  return { settings: found ? groupSettings(found) : null, digest: found?.digest }
+
+  const group = (await proxmox.haGroups()).find((candidate) => candidate.group === id)
+  return { settings: group ? groupSettings(group) : null, digest: group?.digest }
 }
 
 /** @throws Refused `ha-changed-meanwhile` if the section has changed since the plan */
-async function write(proxmox: ProxmoxWriterPort, change: HaChange): Promise<void> {
-  const { settings, digest } = await read(proxmox, change)
+async function writeSection(proxmox: ProxmoxWriterPort, change: HaChange): Promise<void> {
+  const { settings, digest } = await readSection(proxmox, change)
   if (!areEqual(settings, change.was)) throw new Refused('ha-changed-meanwhile', { what: change.id })
+
   if (change.what === 'resource') return writeResource(proxmox, change, digest)
   if (change.what === 'rule') return writeRule(proxmox, change, digest)
-  const { id, was, to } = change
-  if (!to) return proxmox.deleteHaGroup(id)
-  const params = { nodes: nodesText(to.nodes), restricted: to.strict, nofailback: to.nofailback }
-  return was ? proxmox.updateHaGroup(id, { ...params, digest }) : proxmox.createHaGroup({ group: id, ...params })
+  return writeGroup(proxmox, change, digest)
 }
 
-function writeResource(
-  proxmox: ProxmoxWriterPort,
-  { id, was, to }: HaChange & { what: 'resource' },
-  digest: string | undefined,
-): Promise<void> {
-  if (!to) return proxmox.deleteHaResource(id)
-  const { state, maxRestart, maxRelocate, failback, group, comment } = to
+function writeResource(proxmox: ProxmoxWriterPort, change: ResourceChange, digest: string | undefined): Promise<void> {
+  const { id, was: before, to: after } = change
+  if (!after) return proxmox.deleteHaResource(id)
+
+  const { state, maxRestart, maxRelocate, failback, group, comment } = after
   const params = { state, max_restart: maxRestart, max_relocate: maxRelocate, failback, group, comment }
-  if (!was) return proxmox.createHaResource({ sid: id, ...params })
-  const gone = (['group', 'comment'] as const).filter((key) => was[key] !== undefined && to[key] === undefined)
-  return proxmox.updateHaResource(id, { ...params, delete: gone.length > 0 ? gone.join(',') : undefined, digest })
+  if (!before) return proxmox.createHaResource({ sid: id, ...params })
+
+  const optionalKeys = ['group', 'comment'] as const
+  const deletedKeys = optionalKeys.filter((key) => before[key] !== undefined && after[key] === undefined)
+  return proxmox.updateHaResource(id, { ...params, delete: deletedKeys.join(',') || undefined, digest })
 }
 
-function writeRule(
-  proxmox: ProxmoxWriterPort,
-  { id, was, to }: HaChange & { what: 'rule' },
-  digest: string | undefined,
-): Promise<void> {
-  if (!to) return proxmox.deleteHaRule(id)
-  const own =
-    to.kind === 'prefer'
-      ? { type: 'node-affinity', nodes: nodesText(to.nodes), strict: to.strict }
-      : { type: 'resource-affinity', affinity: to.kind === 'apart' ? 'negative' : 'positive' }
-  const params = { ...own, resources: to.sids.join(',') }
-  return was ? proxmox.updateHaRule(id, { ...params, digest }) : proxmox.createHaRule({ rule: id, ...params })
+function writeRule(proxmox: ProxmoxWriterPort, change: RuleChange, digest: string | undefined): Promise<void> {
+  const { id, was: before, to: after } = change
+  if (!after) return proxmox.deleteHaRule(id)
+
+  const resources = after.sids.join(',')
+  const affinity = after.kind === 'apart' ? 'negative' : 'positive'
+  const params =
+    after.kind === 'prefer'
+      ? { type: 'node-affinity', nodes: nodesText(after.nodes), strict: after.strict, resources }
+      : { type: 'resource-affinity', affinity, resources }
+
+  if (!before) return proxmox.createHaRule({ rule: id, ...params })
+  return proxmox.updateHaRule(id, { ...params, digest })
+}
+
+function writeGroup(proxmox: ProxmoxWriterPort, change: GroupChange, digest: string | undefined): Promise<void> {
+  const { id, was: before, to: after } = change
+  if (!after) return proxmox.deleteHaGroup(id)
+
+  const params = { nodes: nodesText(after.nodes), restricted: after.strict, nofailback: after.nofailback }
+  if (!before) return proxmox.createHaGroup({ group: id, ...params })
+  return proxmox.updateHaGroup(id, { ...params, digest })
 }

@@ -77,10 +77,12 @@ export default defineCommand({
   async plan(context) {
     const name = ruleName(context.args.name)
     if (name.toLowerCase() === 'none') throw new Refused('ha-group-reserved')
+
     const facts = await readGroupFacts(context)
     if (findGroup(facts.groups, name)) throw new Refused('ha-group-exists', { group: name })
     if (facts.site.rules?.some(({ rule }) => rule === name)) throw new Refused('ha-name-taken', { rule: name })
-    const empty = { name, nodes: [], strict: false, nofailback: false, sids: [] }
-    return planSavingGroup(haConfig, facts, empty, context.args)
+
+    const emptyGroup = { name, nodes: [], strict: false, nofailback: false, sids: [] }
+    return planSavingGroup(haConfig, facts, emptyGroup, context.args)
   },
 })

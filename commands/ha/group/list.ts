@@ -39,17 +39,20 @@ export default defineCommand({
     const { say, cluster } = context
     const facts = await readGroupFacts(context)
     const { site, groups, words } = facts
+
     const title = say('title', { cluster, count: groups.length })
     if (groups.length === 0) {
       return answer({ title, text: say('none', { nodes: site.nodes.map(({ name }) => name).join(',') }) })
     }
-    const inactive = (site.rules ?? []).filter(
+
+    const inactiveRules = (site.rules ?? []).filter(
       ({ type, disabled, errors }) => type === 'node-affinity' && (disabled || Object.keys(errors).length > 0),
     )
+
     return answer({
       title,
-      state: inactive.length > 0 ? 'warning' : 'info',
-      fields: inactive.map(({ rule }) => ({ name: words.say.warning, value: say('inactive', { group: rule }) })),
+      state: inactiveRules.length > 0 ? 'warning' : 'info',
+      fields: inactiveRules.map(({ rule }) => ({ name: words.say.warning, value: say('inactive', { group: rule }) })),
       table: {
         columns: [say('group'), words.ha.labels.nodes, 'restricted', 'nofailback', words.ha.labels.guests],
         rows: groups.map((group) => [
@@ -67,6 +70,7 @@ export default defineCommand({
 /** On Proxmox VE 9 each guest has its own setting. Where they differ, those without failback are named. */
 function describeNofailback({ site, words }: GroupFacts, { sids, nofailback }: Group): string {
   if (!site.rules || sids.length === 0) return nofailback ? words.say.yes : words.say.no
+
   const withoutFailback = site.managed.filter(({ sid, failback }) => sids.includes(sid) && !failback)
   if (withoutFailback.length === sids.length) return words.say.yes
   return withoutFailback.map(({ sid }) => sid).join(', ') || words.say.no

@@ -1,17 +1,18 @@
+// A plan describes what it will do to the HA configuration as a list of changes, which the worker `ha-config` applies.
 import { z } from 'zod'
 import type { HaGroup, HaResource, HaRule } from '../../proxmox/port.ts'
 import { type Affinities, affinitiesOf, type HaConfiguration, ranked } from './affinity.ts'
 
-const nodes = z.array(z.object({ node: z.string(), priority: z.int() }))
+const rankedNodes = z.array(z.object({ node: z.string(), priority: z.int() }))
 
 /** HA settings of a guest. */
 const ResourceSettings = z.object({
   state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored']),
   maxRestart: z.int(),
   maxRelocate: z.int(),
-  /** Since 9.0. */
+  /** Exists from Proxmox VE 9 on. */
   failback: z.boolean().optional(),
-  /** Before 9.0. */
+  /** Exists only before Proxmox VE 9. */
   group: z.string().optional(),
   comment: z.string().optional(),
 })
@@ -21,51 +22,54 @@ export type ResourceSettings = z.infer<typeof ResourceSettings>
 const RuleSettings = z.object({
   kind: z.enum(['prefer', 'together', 'apart']),
   sids: z.array(z.string()),
-  nodes,
+  nodes: rankedNodes,
   strict: z.boolean(),
 })
 export type RuleSettings = z.infer<typeof RuleSettings>
 
 /** Settings of an HA group, before PVE 9. */
-export const GroupSettings = z.object({ nodes, strict: z.boolean(), nofailback: z.boolean() })
+export const GroupSettings = z.object({ nodes: rankedNodes, strict: z.boolean(), nofailback: z.boolean() })
 export type GroupSettings = z.infer<typeof GroupSettings>
 
-/**
- * `id` is `vm:100`, or the name of the rule or group. `was`: the settings before the change; null: it did not exist. `to`:
- * those after it; null: it is removed.
- */
-const changeOf = <W extends string, S extends z.ZodType>(what: W, settings: S) =>
-  z.object({ what: z.literal(what), id: z.string(), was: settings.nullable(), to: settings.nullable() })
+function defineChange<Section extends string, Settings extends z.ZodType>(section: Section, settings: Settings) {
+  return z.object({
+    what: z.literal(section),
+    /** The HA id of a guest, such as `vm:100`, or the name of a rule or group. */
+    id: z.string(),
+    /** The settings before the change, or null if the change creates the section. */
+    was: settings.nullable(),
+    /** The settings after the change, or null if the change deletes the section. */
+    to: settings.nullable(),
+  })
+}
 
 /** A change to one section of the HA configuration. */
 export const HaChange = z.discriminatedUnion('what', [
-  changeOf('resource', ResourceSettings),
-  changeOf('rule', RuleSettings),
-  changeOf('group', GroupSettings),
+  defineChange('resource', ResourceSettings),
+  defineChange('rule', RuleSettings),
+  defineChange('group', GroupSettings),
 ])
 export type HaChange = z.infer<typeof HaChange>
 
-/** @param hasRules Proxmox VE 9 or newer, where failback is a setting of the guest and no longer of its group */
-export const settingsOf = (
-  { state, maxRestart, maxRelocate, failback, group, comment }: Omit<HaResource, 'sid'>,
-  hasRules: boolean,
-): ResourceSettings => ({
-  state,
-  maxRestart,
-  maxRelocate,
-  ...(hasRules ? { failback } : {}),
-  ...(group === undefined ? {} : { group }),
-  ...(comment === undefined ? {} : { comment }),
-})
+export type ResourceChange = Extract<HaChange, { what: 'resource' }>
+export type RuleChange = Extract<HaChange, { what: 'rule' }>
+export type GroupChange = Extract<HaChange, { what: 'group' }>
 
-export function ruleSettings({
-  type,
-  affinity,
-  resources,
-  nodes,
-  strict,
-}: Omit<HaRule, 'disabled' | 'errors'>): RuleSettings {
+/** @param hasRules true from Proxmox VE 9 on, where failback is a setting of the guest and no longer of its group */
+export function settingsOf(resource: Omit<HaResource, 'sid'>, hasRules: boolean): ResourceSettings {
+  const { state, maxRestart, maxRelocate, failback, group, comment } = resource
+
+  const settings: ResourceSettings = { state, maxRestart, maxRelocate }
+  if (hasRules) settings.failback = failback
+  if (group !== undefined) settings.group = group
+  if (comment !== undefined) settings.comment = comment
+  return settings
+}
+
+export function ruleSettings(rule: Omit<HaRule, 'disabled' | 'errors'>): RuleSettings {
+  const { type, affinity, resources, nodes, strict } = rule
   const sids = resources.toSorted()
+
   if (type === 'node-affinity') return { kind: 'prefer', sids, nodes: ranked(nodes), strict }
   return { kind: affinity === 'negative' ? 'apart' : 'together', sids, nodes: [], strict: false }
 }
@@ -77,47 +81,64 @@ export const groupSettings = ({ nodes, restricted, nofailback }: HaGroup): Group
 })
 
 /** Compares settings, whatever the order of their keys. */
-export const areEqual = (a: object | null, b: object | null): boolean => sortedJson(a) === sortedJson(b)
+export function areEqual(a: object | null, b: object | null): boolean {
+  return JSON.stringify(a, sortKeys) === JSON.stringify(b, sortKeys)
+}
 
-const sortedJson = (value: object | null): string =>
-  JSON.stringify(value, (_, inner) =>
-    inner && typeof inner === 'object' && !Array.isArray(inner)
-      ? Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : inner,
-  )
+function sortKeys(_key: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+}
 
 /** Leaves out changes after which everything is as before. */
 export const withoutUnchanged = (changes: readonly HaChange[]): HaChange[] =>
   changes.filter(({ was, to }) => !areEqual(was, to))
 
-/** The guests and rules as they will be after these changes, to check them before anything is sent. */
+/** Computes the managed guests and the rules as they will be after these changes, to check them before anything is sent. */
 export function applyChanges(
   configuration: HaConfiguration,
   changes: readonly HaChange[],
 ): { affinities: Affinities; managed: string[] } {
-  let { nodeAffinities, resourceAffinities } = affinitiesOf(configuration)
-  const managed = new Set(configuration.managed.map(({ sid }) => sid))
-  for (const { what, id, to, was } of changes) {
-    if (what === 'resource') {
-      if (to) managed.add(id)
-      else managed.delete(id)
-      if (was?.group === to?.group) continue
-      nodeAffinities = nodeAffinities.map((one) => {
-        const others = one.sids.filter((sid) => sid !== id)
-        return { ...one, sids: one.name === to?.group ? [...others, id].sort() : others }
-      })
+  let affinities = affinitiesOf(configuration)
+  const managedSids = new Set(configuration.managed.map(({ sid }) => sid))
+
+  for (const change of changes) {
+    if (change.what !== 'resource') {
+      affinities = replaceAffinity(affinities, change)
       continue
     }
-    const before = nodeAffinities.find(({ name }) => name === id)
-    nodeAffinities = nodeAffinities.filter(({ name }) => name !== id)
-    resourceAffinities = resourceAffinities.filter(({ name }) => name !== id)
-    if (!to) continue
-    if ('kind' in to && to.kind !== 'prefer') {
-      resourceAffinities = [...resourceAffinities, { name: id, kind: to.kind, sids: to.sids, disabled: false }]
-      continue
-    }
-    const sids = 'sids' in to ? to.sids : (before?.sids ?? [])
-    nodeAffinities = [...nodeAffinities, { name: id, nodes: to.nodes, strict: to.strict, sids, disabled: false }]
+
+    if (change.to) managedSids.add(change.id)
+    else managedSids.delete(change.id)
+
+    const newGroup = change.to?.group
+    if (newGroup !== change.was?.group) affinities = moveToGroup(affinities, change.id, newGroup)
   }
-  return { affinities: { nodeAffinities, resourceAffinities }, managed: [...managed].sort() }
+
+  return { affinities, managed: [...managedSids].sort() }
+}
+
+function moveToGroup(affinities: Affinities, sid: string, groupName: string | undefined): Affinities {
+  const nodeAffinities = affinities.nodeAffinities.map((affinity) => {
+    const otherSids = affinity.sids.filter((member) => member !== sid)
+    return { ...affinity, sids: affinity.name === groupName ? [...otherSids, sid].sort() : otherSids }
+  })
+  return { ...affinities, nodeAffinities }
+}
+
+function replaceAffinity(affinities: Affinities, { id, to }: RuleChange | GroupChange): Affinities {
+  const nodeAffinities = affinities.nodeAffinities.filter(({ name }) => name !== id)
+  const resourceAffinities = affinities.resourceAffinities.filter(({ name }) => name !== id)
+  if (!to) return { nodeAffinities, resourceAffinities }
+
+  if ('kind' in to && to.kind !== 'prefer') {
+    resourceAffinities.push({ name: id, kind: to.kind, sids: to.sids, disabled: false })
+  } else {
+    // The settings of a group do not list its guests, so it keeps the ones that it had.
+    const previousSids = affinities.nodeAffinities.find(({ name }) => name === id)?.sids ?? []
+    const sids = 'sids' in to ? to.sids : previousSids
+    nodeAffinities.push({ name: id, nodes: to.nodes, strict: to.strict, sids, disabled: false })
+  }
+
+  return { nodeAffinities, resourceAffinities }
 }

@@ -4,12 +4,41 @@ import type { Words } from '../../core/ports.ts'
 import { type HaSite, haDecidedOn, refuseFirst, sidOf, someNode } from '../guests/ha-state.ts'
 import { type Affinities, affinitiesOf } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
-import { conflictsOf, conflictsWith } from './conflicts.ts'
+import { conflictsWith, findConflicts } from './conflicts.ts'
 import { describeChanges, shellCommand } from './describe-changes.ts'
 import { receivingNodes } from './receiving-nodes.ts'
 import { findFailbackTarget } from './selection.ts'
 
-/** @throws Refused with the first conflict that this rule would have after the changes */
+type SharedPlan = Pick<RunPlan, 'node' | 'shows' | 'warnings' | 'explain' | 'state' | 'risk'>
+
+/**
+ * Builds the part of a plan that all commands which change the HA configuration share. If HA would stop a running guest, people
+ * have to confirm the plan, whichever command they typed.
+ * @param clicks the same change in the web interface, as the steps after "Datacenter", "HA"
+ */
+export function planChanges(
+  site: HaSite,
+  changes: readonly HaChange[],
+  words: Words,
+  { clicks, warnings }: { clicks: string[]; warnings: string[] },
+): SharedPlan {
+  const downtimeWarnings = stopWarnings(site, changes, words)
+
+  const plan: SharedPlan = {
+    node: someNode(site),
+    shows: describeChanges(changes, words),
+    warnings: [...downtimeWarnings, ...warnings],
+    explain: { shell: changes.map(shellCommand), clicks: [words.ha.clicks.open, ...clicks] },
+    state: haDecidedOn(site),
+  }
+  if (downtimeWarnings.length > 0) plan.risk = 'endangers'
+  return plan
+}
+
+/**
+ * @param mayBeEmpty whether the rule may have no guests. By default a group may, and a rule of Proxmox VE 9 may not.
+ * @throws Refused with the first conflict that this rule would have after the changes
+ */
 export function refuseConflicts(
   site: HaSite,
   changes: readonly HaChange[],
@@ -18,59 +47,46 @@ export function refuseConflicts(
 ): void {
   const { affinities, managed } = applyChanges(site, changes)
   const nodes = site.nodes.map(({ name }) => name)
-  refuseFirst(conflictsWith(conflictsOf(affinities, { nodes, managed, mayBeEmpty }), rule))
+
+  const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty })
+  refuseFirst(conflictsWith(conflicts, rule))
 }
 
-/**
- * What the plans of all commands that change the HA configuration have in common. If HA would stop a running guest, people
- * have to confirm it, whichever command they typed.
- * @param clicks steps in the web interface after "Datacenter", "HA"
- */
-export function planChanges(
-  site: HaSite,
-  changes: readonly HaChange[],
-  words: Words,
-  { clicks, warnings }: { clicks: string[]; warnings: string[] },
-): Pick<RunPlan, 'node' | 'shows' | 'warnings' | 'explain' | 'state' | 'risk'> {
-  const stops = stopWarnings(site, changes, words)
-  return {
-    node: someNode(site),
-    shows: describeChanges(changes, words),
-    warnings: [...stops, ...warnings],
-    explain: { shell: changes.map(shellCommand), clicks: [words.ha.clicks.open, ...clicks] },
-    state: haDecidedOn(site),
-    ...(stops.length > 0 ? { risk: 'endangers' } : {}),
-  }
-}
-
-/** What to warn of if HA would stop or restart running guests because of these changes. */
+/** Warns of running guests that HA would stop or restart because of these changes. */
 export function stopWarnings(site: HaSite, changes: readonly HaChange[], words: Words): string[] {
-  const { warnings } = words.ha
-  const restarts = findRestarts(site, changes)
-  return [
-    ...(changes.some((change) => stopsGuest(site, change)) ? [warnings.stops] : []),
-    ...(restarts.length > 0 ? [fill(warnings.restarts, { guests: restarts.join(', ') })] : []),
-  ]
+  const warnings: string[] = []
+
+  if (changes.some((change) => stopsRunningGuest(site, change))) warnings.push(words.ha.warnings.stops)
+
+  const restartedSids = findRestartedContainers(site, changes)
+  if (restartedSids.length > 0) warnings.push(fill(words.ha.warnings.restarts, { guests: restartedSids.join(', ') }))
+
+  return warnings
 }
 
-const isOff = (state: string | undefined) => state === 'stopped' || state === 'disabled'
+function stopsRunningGuest({ guests }: HaSite, change: HaChange): boolean {
+  if (change.what !== 'resource') return false
 
-function stopsGuest({ guests }: HaSite, { what, id, was, to }: HaChange): boolean {
-  if (what !== 'resource' || !isOff(to?.state) || isOff(was?.state)) return false
-  return guests.some((guest) => sidOf(guest) === id && guest.status !== 'stopped')
+  const requestsStop = isStoppedState(change.to?.state) && !isStoppedState(change.was?.state)
+  const isRunning = guests.some((guest) => sidOf(guest) === change.id && guest.status !== 'stopped')
+  return requestsStop && isRunning
 }
 
-/** Running containers that HA moves because of changed rules. Unlike VMs, they are stopped for that. */
-function findRestarts(site: HaSite, changes: readonly HaChange[]): string[] {
+const isStoppedState = (state: string | undefined): boolean => state === 'stopped' || state === 'disabled'
+
+/** Finds the running containers that HA moves because of changed rules. Unlike VMs, they cannot migrate live. */
+function findRestartedContainers(site: HaSite, changes: readonly HaChange[]): string[] {
+  const currentAffinities = affinitiesOf(site)
+  const { affinities: newAffinities, managed } = applyChanges(site, changes)
+
   const online = receivingNodes(site)
   const places = Object.fromEntries(site.guests.map((guest) => [sidOf(guest), { node: guest.node, idle: false }]))
-  const [before, after] = [affinitiesOf(site), applyChanges(site, changes)]
-  const isMoved = (affinities: Affinities, sid: string, at: string) =>
-    findFailbackTarget({ sid, affinities, places, online, at }) !== undefined
-  return site.guests
-    .filter(({ kind, status }) => kind === 'lxc' && status !== 'stopped')
-    .map((guest) => ({ sid: sidOf(guest), node: guest.node }))
-    .filter(({ sid, node }) => after.managed.includes(sid) && isMoved(after.affinities, sid, node))
-    .filter(({ sid, node }) => !isMoved(before, sid, node))
-    .map(({ sid }) => sid)
+  const wouldMove = (guest: HaSite['guests'][number], affinities: Affinities): boolean =>
+    findFailbackTarget({ sid: sidOf(guest), affinities, places, online, at: guest.node }) !== undefined
+
+  const runningContainers = site.guests.filter(({ kind, status }) => kind === 'lxc' && status !== 'stopped')
+  return runningContainers
+    .filter((container) => managed.includes(sidOf(container)))
+    .filter((container) => wouldMove(container, newAffinities) && !wouldMove(container, currentAffinities))
+    .map(sidOf)
 }

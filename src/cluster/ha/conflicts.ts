@@ -8,7 +8,7 @@ import {
   resourceAffinitiesOf,
 } from './affinity.ts'
 
-/** A problem of a rule: the code of its text, the rule, and the values for the text. */
+/** A problem of a rule. `code` names the text that explains it, and `values` fill that text. */
 export interface Conflict {
   code:
     | 'ha-no-nodes'
@@ -36,108 +36,138 @@ interface RuleContext {
 }
 
 /** Finds rules that Proxmox would refuse, or accept and then ignore. Disabled rules are only checked for themselves. */
-export function conflictsOf(affinities: Affinities, context: RuleContext): Conflict[] {
+export function findConflicts(affinities: Affinities, context: RuleContext): Conflict[] {
   const { nodeAffinities, resourceAffinities } = affinities
+
   const enabled = {
     nodeAffinities: nodeAffinities.filter(({ disabled }) => !disabled),
     resourceAffinities: resourceAffinities.filter(({ disabled }) => !disabled),
   }
-  const together = enabled.resourceAffinities.filter(({ kind }) => kind === 'together')
-  const apart = enabled.resourceAffinities.filter(({ kind }) => kind === 'apart')
+  const togetherRules = enabled.resourceAffinities.filter(({ kind }) => kind === 'together')
+  const apartRules = enabled.resourceAffinities.filter(({ kind }) => kind === 'apart')
+
+  // The order matters, because a command reports only the first conflict.
   return [
-    ...nodeAffinities.flatMap((one) => [...invalidNodes(one, context), ...unmanagedGuests(one, context)]),
-    ...resourceAffinities.flatMap((one) => [...tooFewGuests(one), ...unmanagedGuests(one, context)]),
-    ...guestsInTwoRules(enabled),
-    ...apart.flatMap((one) => tooFewNodes(one, enabled, context)),
-    ...together.flatMap((one) => noCommonNode(one, enabled)),
-    ...apart.flatMap((one) => togetherAndApart(one, enabled)),
-    ...enabled.resourceAffinities.flatMap((one) => severalPriorities(one, enabled)),
+    ...nodeAffinities.flatMap((rule) => checkNodeAffinity(rule, context)),
+    ...resourceAffinities.flatMap((rule) => checkResourceAffinity(rule, context)),
+    ...checkOneNodeAffinityPerGuest(enabled),
+    ...apartRules.flatMap((rule) => checkEnoughNodes(rule, enabled, context)),
+    ...togetherRules.flatMap((rule) => checkCommonNode(rule, enabled)),
+    ...apartRules.flatMap((rule) => checkNotAlsoTogether(rule, enabled)),
+    ...enabled.resourceAffinities.flatMap((rule) => checkSinglePriority(rule, enabled)),
   ]
 }
 
-/** The conflicts that involve a rule. */
-export const conflictsWith = (conflicts: readonly Conflict[], rule: string): Conflict[] =>
-  conflicts.filter((one) => one.rule === rule || one.values.other === rule)
+/** Picks the conflicts that involve a rule. */
+export function conflictsWith(conflicts: readonly Conflict[], ruleName: string): Conflict[] {
+  return conflicts.filter(({ rule, values }) => rule === ruleName || values.other === ruleName)
+}
 
-const conflict = (code: Conflict['code'], rule: string, values: Conflict['values'] = {}): Conflict => ({
-  code,
-  rule,
-  values: { rule, ...values },
-})
+function conflict(code: Conflict['code'], rule: string, values: Conflict['values'] = {}): Conflict {
+  return { code, rule, values: { rule, ...values } }
+}
 
-const invalidNodes = ({ name, nodes, sids }: NodeAffinity, context: RuleContext): Conflict[] => [
-  ...(nodes.length === 0 ? [conflict('ha-no-nodes', name)] : []),
-  ...(sids.length === 0 && !context.mayBeEmpty ? [conflict('ha-no-guests', name)] : []),
-  ...nodes
-    .filter(({ node }) => !context.nodes.includes(node))
-    .map(({ node }) => conflict('ha-unknown-node', name, { node, nodes: context.nodes.join(', ') })),
-]
+function checkNodeAffinity(rule: NodeAffinity, context: RuleContext): Conflict[] {
+  const conflicts: Conflict[] = []
+  if (rule.nodes.length === 0) conflicts.push(conflict('ha-no-nodes', rule.name))
+  if (rule.sids.length === 0 && !context.mayBeEmpty) conflicts.push(conflict('ha-no-guests', rule.name))
 
-const tooFewGuests = ({ name, sids }: ResourceAffinity): Conflict[] =>
-  new Set(sids).size < 2 ? [conflict('ha-needs-two', name)] : []
+  for (const { node } of rule.nodes) {
+    if (context.nodes.includes(node)) continue
+    conflicts.push(conflict('ha-unknown-node', rule.name, { node, nodes: context.nodes.join(', ') }))
+  }
 
-const unmanagedGuests = ({ name, sids }: NodeAffinity | ResourceAffinity, { managed }: RuleContext): Conflict[] =>
-  sids
-    .filter((sid) => !managed.includes(sid))
-    .map((sid) => conflict('ha-not-managed', name, { sid, guest: numberOf(sid) }))
+  return [...conflicts, ...checkGuestsAreManaged(rule, context)]
+}
 
-/** A guest may be in one node affinity only. */
-const guestsInTwoRules = ({ nodeAffinities }: Affinities): Conflict[] =>
-  nodeAffinities.flatMap((one, i) =>
-    nodeAffinities
-      .slice(i + 1)
-      .flatMap((other) =>
-        one.sids
-          .filter((sid) => other.sids.includes(sid))
-          .map((sid) => conflict('ha-two-preferences', other.name, { other: one.name, sid, guest: numberOf(sid) })),
-      ),
-  )
+function checkResourceAffinity(rule: ResourceAffinity, context: RuleContext): Conflict[] {
+  const conflicts = checkGuestsAreManaged(rule, context)
+  if (new Set(rule.sids).size < 2) conflicts.unshift(conflict('ha-needs-two', rule.name))
+  return conflicts
+}
 
-/** Guests that must be both together and separate, possibly because of several rules. */
-const togetherAndApart = ({ name, sids }: ResourceAffinity, enabled: Affinities): Conflict[] =>
-  sids.flatMap((sid, i) => {
-    const group = companions(enabled, sid)
-    const other = resourceAffinitiesOf(enabled, 'together', sid)[0]?.name ?? ''
-    return sids
-      .slice(i + 1)
-      .filter((one) => group.includes(one))
-      .map((one) => conflict('ha-together-and-apart', name, { other, sids: `${sid}, ${one}` }))
-  })
+function checkGuestsAreManaged({ name, sids }: NodeAffinity | ResourceAffinity, { managed }: RuleContext): Conflict[] {
+  const unmanagedSids = sids.filter((sid) => !managed.includes(sid))
+  return unmanagedSids.map((sid) => conflict('ha-not-managed', name, { sid, guest: numberOf(sid) }))
+}
 
-/** Separate guests need a node each. Tries to assign them (bipartite matching), since strict rules may limit the choice. */
-function tooFewNodes({ name, sids }: ResourceAffinity, enabled: Affinities, { nodes }: RuleContext): Conflict[] {
+function checkOneNodeAffinityPerGuest({ nodeAffinities }: Affinities): Conflict[] {
+  const conflicts: Conflict[] = []
+  for (const [first, second] of listPairs(nodeAffinities)) {
+    const sharedSids = first.sids.filter((sid) => second.sids.includes(sid))
+    for (const sid of sharedSids) {
+      conflicts.push(conflict('ha-two-preferences', second.name, { other: first.name, sid, guest: numberOf(sid) }))
+    }
+  }
+  return conflicts
+}
+
+/** Guests that must be apart cannot also be together, which they may be through a chain of several rules. */
+function checkNotAlsoTogether({ name, sids }: ResourceAffinity, enabled: Affinities): Conflict[] {
+  const conflicts: Conflict[] = []
+  for (const [first, second] of listPairs(sids)) {
+    if (!companions(enabled, first).includes(second)) continue
+
+    const togetherRule = resourceAffinitiesOf(enabled, 'together', first)[0]?.name ?? ''
+    conflicts.push(conflict('ha-together-and-apart', name, { other: togetherRule, sids: `${first}, ${second}` }))
+  }
+  return conflicts
+}
+
+/** Guests that must be apart need a node each. Strict rules may limit their choice, so this is a bipartite matching. */
+function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities, { nodes }: RuleContext): Conflict[] {
   if (sids.length > nodes.length) {
     return [conflict('ha-apart-too-many', name, { count: sids.length, nodes: nodes.length })]
   }
-  const guestOn = new Map<string, string>()
-  const assign = (sid: string, tried: Set<string>): boolean =>
-    allowedNodes(enabled, sid, nodes).some((node) => {
-      if (tried.has(node)) return false
-      tried.add(node)
-      const present = guestOn.get(node)
-      if (present !== undefined && !assign(present, tried)) return false
-      guestOn.set(node, sid)
-      return true
-    })
-  const left = sids.filter((sid) => !assign(sid, new Set()))
-  return left.length === 0 ? [] : [conflict('ha-apart-no-room', name, { sids: left.join(', ') })]
+
+  const guestByNode = new Map<string, string>()
+
+  /** Gives the guest a free node, or one whose guest can be given another. */
+  function tryToPlace(sid: string, triedNodes: Set<string>): boolean {
+    for (const node of allowedNodes(enabled, sid, nodes)) {
+      if (triedNodes.has(node)) continue
+      triedNodes.add(node)
+
+      const occupant = guestByNode.get(node)
+      if (occupant === undefined || tryToPlace(occupant, triedNodes)) {
+        guestByNode.set(node, sid)
+        return true
+      }
+    }
+    return false
+  }
+
+  const unplacedSids = sids.filter((sid) => !tryToPlace(sid, new Set()))
+  if (unplacedSids.length === 0) return []
+  return [conflict('ha-apart-no-room', name, { sids: unplacedSids.join(', ') })]
 }
 
 /** Guests that must be together need a node that all of their node affinities contain. */
-function noCommonNode({ name, sids }: ResourceAffinity, enabled: Affinities): Conflict[] {
+function checkCommonNode({ name, sids }: ResourceAffinity, enabled: Affinities): Conflict[] {
   const members = companions(enabled, sids[0] ?? '')
-  const theirs = enabled.nodeAffinities.filter((affinity) => affinity.sids.some((sid) => members.includes(sid)))
-  const [first, ...others] = theirs.map(({ nodes }) => nodes.map(({ node }) => node))
-  if (!first || first.some((node) => others.every((nodes) => nodes.includes(node)))) return []
-  const names = theirs.map((one) => one.name)
-  return [conflict('ha-no-common-node', name, { preferences: names.join(', '), other: names.at(-1)! })]
+  const memberRules = enabled.nodeAffinities.filter((rule) => rule.sids.some((sid) => members.includes(sid)))
+
+  const [firstNodes, ...otherNodeLists] = memberRules.map(({ nodes }) => nodes.map(({ node }) => node))
+  if (!firstNodes) return []
+
+  const hasCommonNode = firstNodes.some((node) => otherNodeLists.every((nodes) => nodes.includes(node)))
+  if (hasCommonNode) return []
+
+  const ruleNames = memberRules.map((rule) => rule.name)
+  return [conflict('ha-no-common-node', name, { preferences: ruleNames.join(', '), other: ruleNames.at(-1)! })]
 }
 
 /** Proxmox ignores a resource affinity of guests whose node affinity has several priorities. */
-const severalPriorities = ({ name, sids }: ResourceAffinity, { nodeAffinities }: Affinities): Conflict[] =>
-  nodeAffinities.flatMap((affinity) => {
+function checkSinglePriority({ name, sids }: ResourceAffinity, { nodeAffinities }: Affinities): Conflict[] {
+  return nodeAffinities.flatMap((affinity) => {
     const priorities = new Set(affinity.nodes.map(({ priority }) => priority))
-    const shared = affinity.sids.filter((sid) => sids.includes(sid))
-    if (priorities.size < 2 || shared.length === 0) return []
-    return [conflict('ha-several-priorities', name, { other: affinity.name, sids: shared.join(', ') })]
+    const sharedSids = affinity.sids.filter((sid) => sids.includes(sid))
+    if (priorities.size < 2 || sharedSids.length === 0) return []
+
+    return [conflict('ha-several-priorities', name, { other: affinity.name, sids: sharedSids.join(', ') })]
   })
+}
+
+function listPairs<T>(items: readonly T[]): [T, T][] {
+  return items.flatMap((first, index) => items.slice(index + 1).map((second): [T, T] => [first, second]))
+}

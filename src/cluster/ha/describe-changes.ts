@@ -2,82 +2,125 @@ import type { Field } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { nodesText } from './affinity.ts'
-import type { HaChange } from './changes.ts'
+import type { GroupChange, HaChange, ResourceChange, ResourceSettings, RuleChange } from './changes.ts'
 
-/** The equivalent `ha-manager` command. */
-export function shellCommand(change: HaChange): string {
-  const { what, id, was, to } = change
-  if (what === 'resource') return resourceCommand(change)
-  if (what === 'group') {
-    if (!to) return `ha-manager groupremove ${id}`
-    const restricted = to.strict || was?.strict ? ` --restricted ${Number(to.strict)}` : ''
-    const nofailback = to.nofailback || was?.nofailback ? ` --nofailback ${Number(to.nofailback)}` : ''
-    return `ha-manager ${was ? 'groupset' : 'groupadd'} ${id} --nodes ${nodesText(to.nodes)}${restricted}${nofailback}`
-  }
-  if (!to) return `ha-manager rules remove ${id}`
-  const [type, options] =
-    to.kind === 'prefer'
-      ? [
-          'node-affinity',
-          `--nodes ${nodesText(to.nodes)}${to.strict || was?.strict ? ` --strict ${Number(to.strict)}` : ''}`,
-        ]
-      : ['resource-affinity', `--affinity ${to.kind === 'apart' ? 'negative' : 'positive'}`]
-  return `ha-manager rules ${was ? 'set' : 'add'} ${type} ${id} --resources ${to.sids.join(',')} ${options}`
-}
-
-function resourceCommand({ id, was, to }: HaChange & { what: 'resource' }): string {
-  if (!to) return `ha-manager remove ${id}`
-  const options: [string, string | number | undefined, string | number | undefined][] = [
-    ['state', was?.state, to.state],
-    ['max_restart', was?.maxRestart, to.maxRestart],
-    ['max_relocate', was?.maxRelocate, to.maxRelocate],
-    ['failback', Number(was?.failback ?? true), Number(to.failback ?? true)],
-    ['group', was?.group, to.group],
-    ['comment', was?.comment, to.comment],
-  ]
-  const changed = options.filter(([, before, now]) => before !== now)
-  const set = changed.flatMap(([key, , now]) => (now === undefined ? [] : `--${key} ${quoteForShell(String(now))}`))
-  const removed = changed.flatMap(([key, , now]) => (now === undefined ? key : []))
-  const removal = removed.length > 0 ? [`--delete ${removed.join(',')}`] : []
-  return ['ha-manager', was ? 'set' : 'add', id, ...set, ...removal].join(' ')
-}
-
-/** Each changed setting as `before → after`, or just the new value for something new. */
+/** Lists each changed setting as `before → after`, or with only the new value if its section is new. */
 export function describeChanges(changes: readonly HaChange[], words: Words): Field[] {
-  return changes.flatMap((change) => {
-    const [was, to] = [describeSettings(change.was, words), describeSettings(change.to, words)]
-    const changed = Object.keys({ ...was, ...to }).filter((name) => was[name] !== to[name])
-    return changed.map((name) => {
-      const before = change.was ? `${was[name] ?? words.say.none} → ` : ''
-      return {
-        name: changes.length > 1 || change.what !== 'resource' ? `${change.id}: ${name}` : name,
-        value: `${before}${to[name] ?? words.say.none}`,
-      }
-    })
-  })
-}
+  const fields: Field[] = []
 
-/** The settings by their labels. */
-function describeSettings(settings: HaChange['to'], { ha, say }: Words): Record<string, string> {
-  if (!settings) return {}
-  const { labels } = ha
-  const yesNo = (on: boolean) => (on ? say.yes : say.no)
-  if ('state' in settings) {
-    const { state, maxRestart, maxRelocate, failback, group, comment } = settings
-    return {
-      [labels.wanted]: ha.wanted[state],
-      [labels.restart]: String(maxRestart),
-      [labels.relocate]: String(maxRelocate),
-      ...(failback === undefined ? {} : { [labels.failback]: yesNo(failback) }),
-      ...(group === undefined ? {} : { [labels.prefers]: group }),
-      ...(comment === undefined ? {} : { [labels.comment]: comment }),
+  for (const change of changes) {
+    const oldValues = describeSettings(change.was, words)
+    const newValues = describeSettings(change.to, words)
+    // If only one guest changes, the title of the plan already names it.
+    const needsId = changes.length > 1 || change.what !== 'resource'
+
+    for (const label of Object.keys({ ...oldValues, ...newValues })) {
+      if (oldValues[label] === newValues[label]) continue
+
+      const oldValue = oldValues[label] ?? words.say.none
+      const newValue = newValues[label] ?? words.say.none
+      fields.push({
+        name: needsId ? `${change.id}: ${label}` : label,
+        value: change.was ? `${oldValue} → ${newValue}` : newValue,
+      })
     }
   }
-  const { nodes, strict } = settings
-  return {
-    ...(nodes.length === 0 ? {} : { [labels.nodes]: nodesText(nodes, ' '), [labels.strict]: yesNo(strict) }),
-    ...('sids' in settings
-      ? { [labels.guests]: settings.sids.join(', ') }
-      : { [labels.failback]: yesNo(!settings.nofailback) }),
+
+  return fields
+}
+
+/** Returns the displayed value of each setting by its label. */
+function describeSettings(settings: HaChange['to'], words: Words): Record<string, string> {
+  if (!settings) return {}
+  if ('state' in settings) return describeResourceSettings(settings, words)
+
+  const { labels } = words.ha
+  const { yes, no } = words.say
+  const values: Record<string, string> = {}
+
+  if (settings.nodes.length > 0) {
+    values[labels.nodes] = nodesText(settings.nodes, ' ')
+    values[labels.strict] = settings.strict ? yes : no
   }
+
+  if ('sids' in settings) values[labels.guests] = settings.sids.join(', ')
+  else values[labels.failback] = settings.nofailback ? no : yes
+
+  return values
+}
+
+function describeResourceSettings(settings: ResourceSettings, { ha, say }: Words): Record<string, string> {
+  const { state, maxRestart, maxRelocate, failback, group, comment } = settings
+  const { labels } = ha
+
+  const values: Record<string, string> = {
+    [labels.wanted]: ha.wanted[state],
+    [labels.restart]: String(maxRestart),
+    [labels.relocate]: String(maxRelocate),
+  }
+  if (failback !== undefined) values[labels.failback] = failback ? say.yes : say.no
+  if (group !== undefined) values[labels.prefers] = group
+  if (comment !== undefined) values[labels.comment] = comment
+  return values
+}
+
+/** Writes the `ha-manager` command that makes the same change. */
+export function shellCommand(change: HaChange): string {
+  switch (change.what) {
+    case 'resource':
+      return writeResourceCommand(change)
+    case 'group':
+      return writeGroupCommand(change)
+    case 'rule':
+      return writeRuleCommand(change)
+  }
+}
+
+function writeResourceCommand({ id, was: before, to: after }: ResourceChange): string {
+  if (!after) return `ha-manager remove ${id}`
+
+  const options = [
+    { name: 'state', oldValue: before?.state, newValue: after.state },
+    { name: 'max_restart', oldValue: before?.maxRestart, newValue: after.maxRestart },
+    { name: 'max_relocate', oldValue: before?.maxRelocate, newValue: after.maxRelocate },
+    { name: 'failback', oldValue: Number(before?.failback ?? true), newValue: Number(after.failback ?? true) },
+    { name: 'group', oldValue: before?.group, newValue: after.group },
+    { name: 'comment', oldValue: before?.comment, newValue: after.comment },
+  ]
+
+  const parts = ['ha-manager', before ? 'set' : 'add', id]
+  const deletedNames: string[] = []
+  for (const { name, oldValue, newValue } of options) {
+    if (oldValue === newValue) continue
+    if (newValue === undefined) deletedNames.push(name)
+    else parts.push(`--${name} ${quoteForShell(String(newValue))}`)
+  }
+  if (deletedNames.length > 0) parts.push(`--delete ${deletedNames.join(',')}`)
+
+  return parts.join(' ')
+}
+
+function writeGroupCommand({ id, was: before, to: after }: GroupChange): string {
+  if (!after) return `ha-manager groupremove ${id}`
+
+  const parts = ['ha-manager', before ? 'groupset' : 'groupadd', id, `--nodes ${nodesText(after.nodes)}`]
+  if (after.strict || before?.strict) parts.push(`--restricted ${Number(after.strict)}`)
+  if (after.nofailback || before?.nofailback) parts.push(`--nofailback ${Number(after.nofailback)}`)
+  return parts.join(' ')
+}
+
+function writeRuleCommand({ id, was: before, to: after }: RuleChange): string {
+  if (!after) return `ha-manager rules remove ${id}`
+
+  const type = after.kind === 'prefer' ? 'node-affinity' : 'resource-affinity'
+  const parts = ['ha-manager rules', before ? 'set' : 'add', type, id, `--resources ${after.sids.join(',')}`]
+
+  if (after.kind === 'prefer') {
+    parts.push(`--nodes ${nodesText(after.nodes)}`)
+    if (after.strict || before?.strict) parts.push(`--strict ${Number(after.strict)}`)
+  } else {
+    parts.push(`--affinity ${after.kind === 'apart' ? 'negative' : 'positive'}`)
+  }
+
+  return parts.join(' ')
 }

@@ -1,3 +1,5 @@
+// Plans for the `ha group` commands. Proxmox VE 9 has rules in place of groups and cannot store a rule without guests, so
+// Quorum stores such a group itself, as a draft.
 import { act, type CommandWords, type Plan, type PlanContext, run } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
@@ -13,7 +15,6 @@ import { describeChanges, shellCommand } from './describe-changes.ts'
 import type { Draft } from './drafts.ts'
 import {
   changeResource,
-  draftOf,
   draftsAfter,
   failbackAfterJoining,
   type Group,
@@ -21,11 +22,12 @@ import {
   requireResource,
   saveAsNativeGroup,
   saveAsRule,
+  toDraft,
 } from './groups.ts'
 
 type Context = Omit<PlanContext<unknown, CommandWords>, 'say'>
 
-/** The worker `ha-config`, which a subject may not import. */
+/** The worker `ha-config`. It is passed in because files in src/ may not import workers. */
 interface ConfigWorker {
   job(payload: { changes: HaChange[]; savedDrafts?: Required<Draft>[]; deletedDrafts?: string[] }): JobRequest
 }
@@ -43,7 +45,7 @@ export async function readGroupFacts(context: Context): Promise<GroupFacts> {
   return { ...context, site, groups: listGroups(site, drafts), words: services.words[asker.language] }
 }
 
-/** As typed. What is not given stays as it is. */
+/** The arguments as they were typed. A setting that is not given stays as it is. */
 interface GroupArguments {
   nodes?: string | undefined
   guests?: string | undefined
@@ -55,22 +57,25 @@ interface GroupArguments {
 export function planSavingGroup(worker: ConfigWorker, facts: GroupFacts, before: Group, args: GroupArguments): Plan {
   const { site, groups, cluster, words } = facts
   refuseWithoutQuorum(site, cluster)
+
   const added = guestsNamed(site, args.guests ?? '', cluster).map(sidOf)
   const group: Group = {
     name: before.name,
-    nodes: args.nodes === undefined ? before.nodes : readNodes(facts, args.nodes),
+    nodes: args.nodes === undefined ? before.nodes : resolveNodes(facts, args.nodes),
     strict: args.restricted ?? before.strict,
     nofailback: args.nofailback ?? before.nofailback,
     sids: [...new Set([...before.sids, ...added])].sort(),
   }
   if (site.rules && group.sids.length === 0) return planSavingDraft(facts, group)
-  const changes = withoutUnchanged(site.rules ? ruleChanges(facts, group, args) : saveAsNativeGroup(site, group))
-  if (changes.length === 0 && group.nofailback === before.nofailback) {
-    throw new Refused('ha-nothing-to-change', { what: group.name })
-  }
+
+  const changes = withoutUnchanged(site.rules ? computeRuleChanges(facts, group, args) : saveAsNativeGroup(site, group))
+  const isUnchanged = changes.length === 0 && group.nofailback === before.nofailback
+  if (isUnchanged) throw new Refused('ha-nothing-to-change', { what: group.name })
   refuseConflicts(site, changes, group.name)
+
   const otherDrafts = draftsAfter(groups, changes).filter(({ name }) => name !== group.name)
-  const savedDrafts = site.rules ? [...otherDrafts, draftOf(group)] : []
+  const savedDrafts = site.rules ? [...otherDrafts, toDraft(group)] : []
+
   return run(worker.job({ changes, savedDrafts }), {
     title: fill(words.ha.groups.save, { group: group.name }),
     running: fill(words.ha.groups.saving, { group: group.name }),
@@ -81,22 +86,26 @@ export function planSavingGroup(worker: ConfigWorker, facts: GroupFacts, before:
   })
 }
 
-function readNodes({ site, cluster }: GroupFacts, given: string): RankedNode[] {
+function resolveNodes({ site, cluster }: GroupFacts, given: string): RankedNode[] {
   const nodes = parseNodes(given.toLowerCase())
   if (!nodes) throw new Refused('ha-bad-group-nodes', { given, arg: 'nodes' })
+
   return ranked(nodes.map(({ node, priority }) => ({ node: findAnyNode(site.nodes, node, cluster).name, priority })))
 }
 
 /** Failback is disabled before the rule changes and enabled after it, so that HA moves no guest by a half-made setting. */
-function ruleChanges({ site, groups }: GroupFacts, group: Group, { nofailback }: GroupArguments): HaChange[] {
+function computeRuleChanges({ site, groups }: GroupFacts, group: Group, { nofailback }: GroupArguments): HaChange[] {
   const changes = saveAsRule(site, group)
+
   for (const sid of group.sids) {
-    const failback =
-      nofailback === undefined ? failbackAfterJoining(requireResource(site, sid), groups, group) : !nofailback
+    const resource = requireResource(site, sid)
+    const failback = nofailback === undefined ? failbackAfterJoining(resource, groups, group) : !nofailback
+
     const change = changeResource(site, sid, { failback })
     if (failback) changes.push(change)
     else changes.unshift(change)
   }
+
   return changes
 }
 
@@ -114,10 +123,12 @@ function describeClick({ site, words }: GroupFacts, { name }: Group): string {
 function planSavingDraft(facts: GroupFacts, group: Group): Plan {
   const { site, services, cluster, words } = facts
   const texts = words.ha.groups
-  const { name, ...settings } = draftOf(group)
+
+  const { name, ...settings } = toDraft(group)
   const values = { group: name, nodes: nodesText(group.nodes, ' ') }
   const shows = describeChanges([{ what: 'group', id: name, was: null, to: settings }], words)
   const warnings = listWarnings(facts, group)
+
   return act({
     title: fill(texts.save, values),
     shows,
@@ -127,7 +138,8 @@ function planSavingDraft(facts: GroupFacts, group: Group): Plan {
       clicks: [words.ha.clicks.open, describeClick(facts, group)],
     },
     async act() {
-      await services.drafts.keep(cluster, draftOf(group))
+      await services.drafts.keep(cluster, toDraft(group))
+
       const fields = [...shows, ...warnings.map((value) => ({ name: words.say.warning, value }))]
       return { title: fill(texts.saved, values), text: fill(texts.isDraft, values), fields }
     },
@@ -138,39 +150,40 @@ function planSavingDraft(facts: GroupFacts, group: Group): Plan {
 export function planDeletingGroup(worker: ConfigWorker, facts: GroupFacts, group: Group): Plan {
   const { site, cluster, words } = facts
   if (site.rules && group.sids.length === 0) return planDeletingDraft(facts, group)
+
   refuseWithoutQuorum(site, cluster)
-  const texts = words.ha.groups
   const changes = site.rules ? deleteRule(facts, group) : deleteNativeGroup(facts, group)
-  const job = worker.job({ changes, deletedDrafts: [group.name] })
+
+  const texts = words.ha.groups
   const plan = {
     title: fill(texts.delete, { group: group.name }),
     running: fill(texts.deleting, { group: group.name }),
     ...planChanges(site, changes, words, { clicks: [describeClick(facts, group)], warnings: [] }),
   }
-  if (group.sids.length === 0) return run(job, plan)
-  return run(job, {
-    ...plan,
-    risk: 'endangers',
-    warnings: [fill(texts.inUse, { guests: nameGuests(site, group.sids) })],
-  })
+  if (group.sids.length > 0) {
+    plan.risk = 'endangers'
+    plan.warnings = [fill(texts.inUse, { guests: nameGuests(site, group.sids) })]
+  }
+
+  return run(worker.job({ changes, deletedDrafts: [group.name] }), plan)
 }
 
 function deleteRule({ site, groups }: GroupFacts, { name, nodes, strict, sids }: Group): HaChange[] {
-  const failbacks = site.managed
-    .filter(({ sid }) => sids.includes(sid))
-    .map((one) => changeResource(site, one.sid, { failback: failbackAfterJoining(one, groups, undefined) }))
+  const members = site.managed.filter(({ sid }) => sids.includes(sid))
+  const failbackChanges = members.map((member) =>
+    changeResource(site, member.sid, { failback: failbackAfterJoining(member, groups, undefined) }),
+  )
+
   return [
     { what: 'rule', id: name, was: { kind: 'prefer', sids, nodes, strict }, to: null },
-    ...withoutUnchanged(failbacks),
+    ...withoutUnchanged(failbackChanges),
   ]
 }
 
 /** Proxmox deletes a group only after all guests have left it. */
-function deleteNativeGroup({ site }: GroupFacts, { name, sids, ...was }: Group): HaChange[] {
-  return [
-    ...sids.map((sid) => changeResource(site, sid, { group: undefined })),
-    { what: 'group', id: name, was, to: null },
-  ]
+function deleteNativeGroup({ site }: GroupFacts, { name, sids, ...settings }: Group): HaChange[] {
+  const departures = sids.map((sid) => changeResource(site, sid, { group: undefined }))
+  return [...departures, { what: 'group', id: name, was: settings, to: null }]
 }
 
 function planDeletingDraft({ services, cluster, words }: GroupFacts, { name }: Group): Plan {
@@ -185,7 +198,7 @@ function planDeletingDraft({ services, cluster, words }: GroupFacts, { name }: G
   })
 }
 
-/** `web (vm:100), db (vm:101)`. */
+/** Lists guests like this: `web (vm:100), db (vm:101)`. */
 export function nameGuests({ guests }: HaSite, sids: readonly string[]): string {
   const names = new Map(guests.map((guest) => [sidOf(guest), guest.name]))
   return sids.map((sid) => (names.has(sid) ? `${names.get(sid)} (${sid})` : sid)).join(', ')

@@ -24,21 +24,24 @@ export function listGroups(site: HaSite, drafts: readonly Draft[]): Group[] {
 }
 
 function listNativeGroups({ groups = [], managed }: HaSite): Group[] {
-  return groups.map((one) => ({
-    name: one.group,
-    ...groupSettings(one),
-    sids: managed.filter(({ group }) => group === one.group).map(({ sid }) => sid),
+  return groups.map((nativeGroup) => ({
+    name: nativeGroup.group,
+    ...groupSettings(nativeGroup),
+    sids: managed.filter(({ group }) => group === nativeGroup.group).map(({ sid }) => sid),
   }))
 }
 
 function listRulesAndDrafts(site: HaSite, drafts: readonly Draft[]): Group[] {
+  // A drain disables failback only for its duration, so that does not count.
   const neverFailsBack = (sid: string): boolean =>
-    site.managed.some((one) => one.sid === sid && !one.failback && !hasDrainMark(one.comment))
-  const withGuests = affinitiesOf(site).nodeAffinities.map(({ name, nodes, strict, sids }) => {
-    const draft = drafts.find((one) => one.name === name)
+    site.managed.some((resource) => resource.sid === sid && !resource.failback && !hasDrainMark(resource.comment))
+
+  const groupsWithGuests = affinitiesOf(site).nodeAffinities.map(({ name, nodes, strict, sids }) => {
+    const draft = drafts.find((candidate) => candidate.name === name)
     return { name, nodes, strict, sids, nofailback: draft?.nofailback ?? sids.every(neverFailsBack) }
   })
-  const empty = drafts
+
+  const emptyGroups = drafts
     .filter(({ name }) => !site.rules?.some(({ rule }) => rule === name))
     .map(({ name, nodes, strict, nofailback = false }) => ({
       name,
@@ -47,7 +50,8 @@ function listRulesAndDrafts(site: HaSite, drafts: readonly Draft[]): Group[] {
       nofailback,
       sids: [],
     }))
-  return [...withGuests, ...empty]
+
+  return [...groupsWithGuests, ...emptyGroups]
 }
 
 /** The group with this name. The upgrade to Proxmox VE 9 renames the group NAME to `ha-group-NAME`. */
@@ -55,10 +59,14 @@ export function findGroup(groups: readonly Group[], given: string): Group | unde
   return groups.find(({ name }) => name === given) ?? groups.find(({ name }) => name === `ha-group-${given}`)
 }
 
-/** Capitals matter only between groups that differ in nothing else. @throws Refused `ha-no-group` */
+/**
+ * Finds a group by its exact name, or else by ignoring case if that leaves only one.
+ * @throws Refused `ha-no-group`
+ */
 export function requireGroup(groups: readonly Group[], given: string): Group {
   const group = findGroup(groups, given)
   if (group) return group
+
   const spellings = [given.toLowerCase(), `ha-group-${given.toLowerCase()}`]
   const [match, ...others] = groups.filter(({ name }) => spellings.includes(name.toLowerCase()))
   if (!match || others.length > 0) throw new Refused('ha-no-group', { group: given })
@@ -66,7 +74,7 @@ export function requireGroup(groups: readonly Group[], given: string): Group {
 }
 
 /**
- * The name of the group that `group:` or its alias `prefer:` asks for, or `none`. Undefined if neither is given.
+ * Returns the name of the group that `group:` or its alias `prefer:` asks for, or `none`, if either is given.
  * @throws Refused `twice`, `ha-no-group`
  */
 export function readGroupArgument(
@@ -78,36 +86,40 @@ export function readGroupArgument(
   return group.toLowerCase() === 'none' ? 'none' : requireGroup(groups, group).name
 }
 
-/** Proxmox VE 9: the failback of a guest after it has joined a group, or none. It follows the groups as on older versions. */
+/** Decides the failback of a guest that joins a group, or leaves all, so that Proxmox VE 9 behaves like older versions. */
 export function failbackAfterJoining(
   resource: HaResource,
   groups: readonly Group[],
   joined: Group | undefined,
 ): boolean {
-  const current = groups.find(({ sids }) => sids.includes(resource.sid))
-  if (current?.name === joined?.name || hasDrainMark(resource.comment)) return resource.failback
+  const currentGroup = groups.find(({ sids }) => sids.includes(resource.sid))
+  const staysInGroup = currentGroup?.name === joined?.name
+  if (staysInGroup || hasDrainMark(resource.comment)) return resource.failback
+
   if (joined?.nofailback) return false
-  return current?.nofailback === true || resource.failback
+  return currentGroup?.nofailback === true || resource.failback
 }
 
 /** @throws Refused `ha-not-managed` */
 export function requireResource(site: HaSite, sid: string): HaResource {
-  const resource = site.managed.find((one) => one.sid === sid)
+  const resource = site.managed.find((managed) => managed.sid === sid)
   if (!resource) throw new Refused('ha-not-managed', { sid, guest: numberOf(sid) })
   return resource
 }
 
 /** A change of some HA settings of a guest. @throws Refused `ha-not-managed` */
 export function changeResource(site: HaSite, sid: string, settings: Partial<ResourceSettings>): HaChange {
-  const was = settingsOf(requireResource(site, sid), site.rules !== undefined)
-  return { what: 'resource', id: sid, was, to: { ...was, ...settings } }
+  const current = settingsOf(requireResource(site, sid), site.rules !== undefined)
+  return { what: 'resource', id: sid, was: current, to: { ...current, ...settings } }
 }
 
 /** Before Proxmox VE 9: saves the group, then lets its guests name it. */
 export function saveAsNativeGroup(site: HaSite, { name, sids, nodes, strict, nofailback }: Group): HaChange[] {
-  const found = site.groups?.find(({ group }) => group === name)
+  const existingGroup = site.groups?.find(({ group }) => group === name)
+  const current = existingGroup ? groupSettings(existingGroup) : null
+
   return [
-    { what: 'group', id: name, was: found ? groupSettings(found) : null, to: { nodes, strict, nofailback } },
+    { what: 'group', id: name, was: current, to: { nodes, strict, nofailback } },
     ...sids.map((sid) => changeResource(site, sid, { group: name })),
   ]
 }
@@ -118,16 +130,18 @@ export function saveAsRule({ rules = [] }: HaSite, { name, sids, nodes, strict }
     .filter(({ type, rule }) => type === 'node-affinity' && rule !== name)
     .filter(({ resources }) => resources.some((sid) => sids.includes(sid)))
     .map((rule): HaChange => {
-      const was = ruleSettings(rule)
-      const remaining = was.sids.filter((sid) => !sids.includes(sid))
-      return { what: 'rule', id: rule.rule, was, to: remaining.length > 0 ? { ...was, sids: remaining } : null }
+      const settings = ruleSettings(rule)
+      const remainingSids = settings.sids.filter((sid) => !sids.includes(sid))
+      const newSettings = remainingSids.length > 0 ? { ...settings, sids: remainingSids } : null
+      return { what: 'rule', id: rule.rule, was: settings, to: newSettings }
     })
-  const found = rules.find(({ rule }) => rule === name)
-  const was = found ? ruleSettings(found) : null
-  return [...departures, { what: 'rule', id: name, was, to: { kind: 'prefer', sids, nodes, strict } }]
+
+  const existingRule = rules.find(({ rule }) => rule === name)
+  const current = existingRule ? ruleSettings(existingRule) : null
+  return [...departures, { what: 'rule', id: name, was: current, to: { kind: 'prefer', sids, nodes, strict } }]
 }
 
-export const draftOf = ({ name, nodes, strict, nofailback }: Group): Required<Draft> => ({
+export const toDraft = ({ name, nodes, strict, nofailback }: Group): Required<Draft> => ({
   name,
   nodes,
   strict,
@@ -138,8 +152,10 @@ export const draftOf = ({ name, nodes, strict, nofailback }: Group): Required<Dr
 export function draftsAfter(groups: readonly Group[], changes: readonly HaChange[]): Required<Draft>[] {
   return changes.flatMap(({ what, id, was, to }) => {
     if (what !== 'rule') return []
+
     const rule = to ?? was
     if (rule?.kind !== 'prefer') return []
+
     const nofailback = groups.some((group) => group.name === id && group.nofailback)
     return [{ name: id, nodes: rule.nodes, strict: rule.strict, nofailback }]
   })

@@ -1,6 +1,14 @@
 import { z } from 'zod'
 import { arg } from '../../core/args.ts'
-import { type Aliases, type Command, defineCommand, type Example, type Phrases, run } from '../../core/command.ts'
+import {
+  type Aliases,
+  type Command,
+  defineCommand,
+  type Example,
+  type Phrases,
+  type RunPlan,
+  run,
+} from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
 import { findNode } from '../../core/guests/find.ts'
 import { type Bilingual, fill } from '../../core/language.ts'
@@ -20,7 +28,7 @@ import { findObstacles, readMigrationFacts } from '../guests/migration.ts'
 import { affinitiesOf, effectsOfMove, type MoveEffects, nodeAffinityOf, preferredNodes } from './affinity.ts'
 import { intakeOf, receivingNodes } from './receiving-nodes.ts'
 
-interface MoveOrder {
+interface MovePayload {
   sid: string
   name: string
   how: 'migrate' | 'relocate'
@@ -36,26 +44,35 @@ interface MoveText {
   summary: string
   title: string
   running: string
-  /** What it means for a VM, and for a container. */
+  /** A warning that says what the move means for a VM. */
   vm?: string
+  /** The same for a container. */
   ct: string
 }
 
+interface MoveCommandDefinition {
+  how: MovePayload['how']
+  aliases: Aliases
+  text: Bilingual<MoveText>
+  /** Free-text wordings that also lead to this command. */
+  phrases: Phrases
+  examples: readonly Example[]
+}
+
+/** The worker `ha-move`. It is passed in because files in src/ may not import workers. */
+interface MoveWorker {
+  job(payload: MovePayload): JobRequest
+}
+
+type ManagedGuest = ReturnType<typeof findManaged>
+
 /**
- * Defines a command that has HA move a guest to another node. Proxmox accepts every such request and silently drops those
- * that it cannot fulfil, so the plan refuses them first. `worker` is `ha-move`.
+ * Defines `ha migrate` or `ha relocate`, the chat commands that have HA move a guest to another node. Proxmox accepts every
+ * such request and silently drops those that it cannot fulfil, so the plan refuses them first.
  */
-export function haMoveCommand(
-  worker: { job(order: MoveOrder): JobRequest },
-  definition: {
-    how: MoveOrder['how']
-    aliases: Aliases
-    text: Bilingual<MoveText>
-    phrases: Phrases
-    examples: readonly Example[]
-  },
-): Command {
+export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinition): Command {
   const { how, aliases, text, phrases, examples } = definition
+
   return defineCommand({
     aliases,
     role: 'operator',
@@ -63,121 +80,139 @@ export function haMoveCommand(
     needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
     args: z.object({ guest: arg.guest(), node: arg.node() }),
     positionals: ['guest', 'node'],
-    text: { en: withShared(text.en, en), es: withShared(text.es, es) },
+    text: { en: addSharedText(text.en, en), es: addSharedText(text.es, es) },
     phrases,
     examples,
+
     async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-      const { ha, labels } = services.words[asker.language]
+      const words = services.words[asker.language]
       const site = await readHa(proxmox, signal)
       refuseWithoutQuorum(site, cluster)
-      const managed = findManaged(site, args.guest, cluster)
-      const { sid, name, vmid, title, resource } = managed
+
+      const guest = findManaged(site, args.guest, cluster)
+      const { sid, name, vmid, title } = guest
       const node = findNode(site.nodes, args.node, cluster).name
-      const from = refuseDropped(site, managed, node)
-      const affinities = affinitiesOf(site)
-      const effects = effectsOfMove(affinities, sid, node, targetsOf(site))
+      const { sourceNode } = checkManagerAccepts(site, guest, node)
+
+      const effects = effectsOfMove(affinitiesOf(site), sid, node, mapGuestsToNodes(site))
       refuseByRules(effects, { name, guest: vmid, node })
+
       const { along } = effects
-      const preferred = preferredNodes(affinities, sid, receivingNodes(site))
-      const rule = nodeAffinityOf(affinities, sid)?.name
-      const group = site.groups?.find((one) => one.group === rule)
-      const failsBack = rule !== undefined && resource.failback && !group?.nofailback && !preferred.includes(node)
-      const effect = sid.startsWith('ct:') ? 'ct' : text.en.vm && 'vm'
-      const order = { sid, name, how, from, target: node, along, ...(failsBack ? { failsBack } : {}) }
-      await refuseObstacles(proxmox, order, services.words[asker.language], signal)
-      return run(worker.job(order), {
+      const failback = predictFailback(site, guest, node)
+      const payload: MovePayload = { sid, name, how, from: sourceNode, target: node, along }
+      if (failback) payload.failsBack = true
+      await refuseObstacles(proxmox, payload, words, signal)
+
+      const shows = [{ name: words.labels.node, value: `${sourceNode} → ${node}` }]
+      if (along.length > 0) shows.push({ name: say('along'), value: along.join(', ') })
+
+      const warnings: string[] = []
+      if (sid.startsWith('ct:')) warnings.push(say('ct', { node }))
+      else if (text.en.vm) warnings.push(say('vm', { node }))
+      if (failback) warnings.push(say('failsBack', { ...failback, node, vmid }))
+
+      const click = how === 'migrate' ? fill(words.ha.clicks.move, { guest: vmid, node }) : words.ha.clicks.noClicks
+      const plan: Omit<RunPlan, 'kind' | 'job' | 'state'> = {
         title: say('title', { guest: title, node }),
         running: say('running', { guest: title, node }),
-        node: from,
-        shows: [
-          { name: labels.node, value: `${from} → ${node}` },
-          ...(along.length > 0 ? [{ name: say('along'), value: along.join(', ') }] : []),
-        ],
-        warnings: [
-          ...(effect ? [say(effect, { node })] : []),
-          ...(failsBack ? [say('failsBack', { rule, preferred: preferred.join(', '), node, vmid })] : []),
-        ],
-        explain: {
-          shell: [`ha-manager ${how} ${sid} ${node}`],
-          clicks: [how === 'migrate' ? fill(ha.clicks.move, { guest: vmid, node }) : ha.clicks.noClicks],
-        },
-        ...(stopsGuest(site, [sid, ...along], how) ? { risk: 'endangers' } : {}),
-      })
+        node: sourceNode,
+        shows,
+        warnings,
+        explain: { shell: [`ha-manager ${how} ${sid} ${node}`], clicks: [click] },
+      }
+      if (stopsRunningGuest(site, payload)) plan.risk = 'endangers'
+
+      return run(worker.job(payload), plan)
     },
   })
 }
 
-/**
- * The node that the guest is on.
- * @throws Refused if the HA manager would drop the request
- */
-function refuseDropped(
-  site: HaSite,
-  { sid, name, vmid, resource }: ReturnType<typeof findManaged>,
-  node: string,
-): string {
-  const values = { name, guest: vmid, node }
-  const entry = site.entries.find((one) => one.type === 'service' && one.sid === sid)
+/** @throws Refused if the HA manager would drop the request */
+function checkManagerAccepts(site: HaSite, guest: ManagedGuest, node: string): { sourceNode: string } {
+  const values = { name: guest.name, guest: guest.vmid, node }
   if (disarmedState(site)) throw new Refused('ha-is-disarmed', values)
+
+  const entry = site.entries.find(({ type, sid }) => type === 'service' && sid === guest.sid)
   if (!entry || entry.state === 'queued') throw new Refused('ha-still-queued', values)
   if (entry.crmState === 'error') throw new Refused('ha-error-first', values)
-  if (resource.state === 'ignored') throw new Refused('ha-is-ignored', values)
+  if (guest.resource.state === 'ignored') throw new Refused('ha-is-ignored', values)
   if (entry.node === node) throw new Refused('ha-already-there', values)
+
   const intake = intakeOf(site, node)
   if (intake === 'maintenance') throw new Refused('ha-in-maintenance', values)
   if (intake !== 'open') throw new Refused('ha-node-not-ready', values)
+
   const isBusy = ['migrate', 'relocate', 'fence', 'recovery', 'freeze'].includes(entry.crmState ?? '')
   if (isBusy) throw new Refused('ha-is-busy', { ...values, state: entry.state ?? '' })
-  return entry.node
+
+  return { sourceNode: entry.node }
+}
+
+/** Finds the rule by which HA would move the guest away from the target again, and the nodes that this rule prefers. */
+function predictFailback(
+  site: HaSite,
+  { sid, resource }: ManagedGuest,
+  target: string,
+): { rule: string; preferred: string } | undefined {
+  const affinities = affinitiesOf(site)
+  const rule = nodeAffinityOf(affinities, sid)?.name
+  if (rule === undefined) return undefined
+
+  const group = site.groups?.find((candidate) => candidate.group === rule)
+  const hasFailback = resource.failback && !group?.nofailback
+  const preferred = preferredNodes(affinities, sid, receivingNodes(site))
+  if (!hasFailback || preferred.includes(target)) return undefined
+
+  return { rule, preferred: preferred.join(', ') }
 }
 
 /** @throws Refused `ha-cannot-move` if the guest, or one that moves with it, cannot get to the target or start there */
 async function refuseObstacles(
   proxmox: ProxmoxPort,
-  { sid, along, how, target }: MoveOrder,
+  { sid, along, how, target }: MovePayload,
   words: Words,
   signal: AbortSignal,
 ): Promise<void> {
-  const sids = [sid, ...along]
-  const facts = await readMigrationFacts(proxmox, (guest) => sids.includes(sidOf(guest)), signal)
-  for (const guest of facts.model.guests.filter((one) => sids.includes(one.sid))) {
-    const whileMoved = { ...guest, running: guest.running && how === 'migrate' }
-    const obstacle = findObstacles(facts, whileMoved, target, { isAllowed: true }).find(({ why }) => why !== 'unknown')
+  const movedSids = [sid, ...along]
+  const facts = await readMigrationFacts(proxmox, (guest) => movedSids.includes(sidOf(guest)), signal)
+  const movedGuests = facts.model.guests.filter((guest) => movedSids.includes(guest.sid))
+
+  for (const guest of movedGuests) {
+    const duringMove = { ...guest, running: guest.running && how === 'migrate' }
+    const obstacle = findObstacles(facts, duringMove, target, { isAllowed: true }).find(({ why }) => why !== 'unknown')
     if (!obstacle) continue
+
     const values = { name: guest.name, guest: numberOf(guest.sid), key: obstacle.key, node: target }
     throw new Refused('ha-cannot-move', { ...values, why: fill(words.hosts.stays[obstacle.why], values) })
   }
 }
 
 /** HA stops a running guest to relocate it, and to migrate a container. */
-const stopsGuest = ({ guests }: HaSite, sids: readonly string[], how: MoveOrder['how']): boolean =>
-  guests
-    .filter((guest) => sids.includes(sidOf(guest)))
-    .some(({ kind, status }) => status !== 'stopped' && (how === 'relocate' || kind === 'lxc'))
-
-/** The node of each guest under HA, or the one that it is migrating to. */
-const targetsOf = ({ entries, manager }: HaSite): Record<string, string> =>
-  Object.fromEntries(
-    entries
-      .filter(({ type }) => type === 'service')
-      .map(({ sid = '', node }) => [sid, manager?.services[sid]?.target ?? node]),
-  )
-
-/** @throws Refused if an affinity rule keeps the guest, or one that moves with it, away from the node */
-function refuseByRules(
-  { blocking: [blocks], barred: [bars] }: MoveEffects,
-  values: Record<string, string | number>,
-): void {
-  if (bars) throw new Refused('ha-not-allowed', { ...values, sid: bars.sid, rule: bars.rule })
-  if (blocks) throw new Refused('ha-is-blocked', { ...values, sid: blocks.sid, rule: blocks.rule })
+function stopsRunningGuest({ guests }: HaSite, { sid, along, how }: MovePayload): boolean {
+  const movedSids = [sid, ...along]
+  const runningGuests = guests.filter((guest) => movedSids.includes(sidOf(guest)) && guest.status !== 'stopped')
+  return runningGuests.some(({ kind }) => how === 'relocate' || kind === 'lxc')
 }
 
-/** The words of one command together with those that both share. */
-const withShared = ({ summary, ...words }: MoveText, { args, words: shared }: typeof en) => ({
-  summary,
-  args,
-  words: { ...shared, ...words } as typeof shared & Record<keyof typeof words, string>,
-})
+/** Maps each guest under HA to its node, or to the one that it is migrating to. */
+function mapGuestsToNodes({ entries, manager }: HaSite): Record<string, string> {
+  const haGuests = entries.filter(({ type }) => type === 'service')
+  return Object.fromEntries(haGuests.map(({ sid = '', node }) => [sid, manager?.services[sid]?.target ?? node]))
+}
+
+/** @throws Refused if an affinity rule keeps the guest, or one that moves with it, away from the node */
+function refuseByRules(effects: MoveEffects, values: Record<string, string | number>): void {
+  const [barred] = effects.barred
+  if (barred) throw new Refused('ha-not-allowed', { ...values, sid: barred.sid, rule: barred.rule })
+
+  const [blocking] = effects.blocking
+  if (blocking) throw new Refused('ha-is-blocked', { ...values, sid: blocking.sid, rule: blocking.rule })
+}
+
+function addSharedText({ summary, ...words }: MoveText, shared: typeof en) {
+  const allWords = { ...shared.words, ...words } as typeof shared.words & Record<keyof typeof words, string>
+  return { summary, args: shared.args, words: allWords }
+}
 
 const en = {
   args: { guest: 'Name or VMID', node: 'The node to move it to' },

@@ -5,35 +5,43 @@ import { Refused } from '../../core/errors.ts'
 import { type Bilingual, fill } from '../../core/language.ts'
 import { reads } from '../../core/needs.ts'
 import type { JobRequest } from '../../core/worker.ts'
-import { guestsNamed, type HaSite, readHa, refuseWithoutQuorum, ruleName, sidOf } from '../guests/ha-state.ts'
+import { guestsNamed, type HaSite, numberOf, readHa, refuseWithoutQuorum, ruleName, sidOf } from '../guests/ha-state.ts'
 import { type HaChange, ruleSettings, withoutUnchanged } from './changes.ts'
 import { planChanges, refuseConflicts } from './config-plan.ts'
 
-type Kind = 'together' | 'apart'
+/** Whether HA keeps the guests of a rule on one node or on different nodes. Proxmox calls this positive or negative affinity. */
+type RuleKind = 'together' | 'apart'
+
+interface RuleCommandDefinition {
+  kind: RuleKind
+  aliases: Aliases
+  text: Bilingual<RuleText>
+  /** Free-text wordings that also lead to this command. */
+  phrases: Phrases
+  examples: readonly Example[]
+}
 
 interface RuleText {
   summary: string
+  /** The title of the plan. */
   title: string
+  /** The title while the job runs. */
   running: string
-  /** What HA does once the rule exists. */
+  /** A warning that says what HA does once the rule exists. */
   effect: string
 }
 
-/**
- * Defines a command that creates or changes a resource affinity rule: guests that HA keeps on one node, or on different
- * nodes. `worker` is `ha-config`.
- */
-export function haRuleCommand(
-  worker: { job(order: { changes: HaChange[] }): JobRequest },
-  definition: {
-    kind: Kind
-    aliases: Aliases
-    text: Bilingual<RuleText>
-    phrases: Phrases
-    examples: readonly Example[]
-  },
-): Command {
+/** The worker `ha-config`. It is passed in because files in src/ may not import workers. */
+interface ConfigWorker {
+  job(payload: { changes: HaChange[] }): JobRequest
+}
+
+const maxDefaultNameLength = 60
+
+/** Defines `ha together` or `ha apart`, the chat commands that create or change a resource affinity rule. */
+export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefinition): Command {
   const { kind, aliases, text, phrases, examples } = definition
+
   return defineCommand({
     aliases,
     role: 'operator',
@@ -41,51 +49,85 @@ export function haRuleCommand(
     needs: [reads.cluster, reads.guests, reads.nodes],
     args: z.object({ guests: arg.text(), name: arg.text().optional() }),
     positionals: ['guests'],
-    text: { en: withShared(text.en, en), es: withShared(text.es, es) },
+    text: { en: addSharedText(text.en, en), es: addSharedText(text.es, es) },
     phrases,
     examples,
+
     async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-      const words = services.words[asker.language]
       const [site, { version }] = await Promise.all([readHa(proxmox, signal), proxmox.capabilities({ signal })])
       refuseWithoutQuorum(site, cluster)
       if (!site.rules) throw new Refused('ha-since-nine', { version: version.version })
-      const guests = guestsNamed(site, args.guests, cluster)
-      const template = guests.find((guest) => guest.template)
-      if (template) throw new Refused('ha-template', { name: template.name, guest: template.vmid })
-      const sids = guests.map(sidOf).sort()
-      const vmids = sids.map((sid) => sid.replace(/^\w+:/, ''))
-      const rule = ruleName(args.name ?? [kind, ...vmids].join('-').slice(0, 60))
-      const found = site.rules.find((one) => one.rule === rule)
-      const was = found ? ruleSettings(found) : null
-      if (was && was.kind !== kind) throw new Refused('ha-name-taken', { rule })
-      const to = { kind, sids, nodes: [], strict: false }
-      const changes = withoutUnchanged([{ what: 'rule', id: rule, was, to }])
-      if (changes.length === 0) throw new Refused('ha-nothing-to-change', { what: rule })
-      if (kind === 'apart') refuseTooEarly(site, sids.length)
+
+      const sids = resolveGuestSids(site, args.guests, cluster)
+      const rule = ruleName(args.name ?? buildDefaultName(kind, sids))
+      const changes = computeChanges(site, { kind, rule, sids })
+
+      if (kind === 'apart') refuseIfManagerKnowsTooFewNodes(site, sids.length)
       refuseConflicts(site, changes, rule)
-      const clicks = [fill(words.ha.clicks.rules, { rule })]
+
+      const words = services.words[asker.language]
+      const plan = planChanges(site, changes, words, {
+        clicks: [fill(words.ha.clicks.rules, { rule })],
+        warnings: [say('effect')],
+      })
       return run(worker.job({ changes }), {
         title: say('title', { sids: sids.join(', ') }),
         running: say('running', { rule }),
-        ...planChanges(site, changes, words, { clicks, warnings: [say('effect')] }),
+        ...plan,
       })
     },
   })
 }
 
-/** Proxmox refuses a rule for more separate guests than its HA manager knows nodes; it learns them in its first minute. */
-function refuseTooEarly({ manager, nodes }: HaSite, count: number): void {
-  const known = Object.keys(manager?.nodes ?? {}).length
-  if (manager && known < Math.min(count, nodes.length)) throw new Refused('too-early', { count, known })
+/** Turns typed names and VMIDs into sorted HA ids, such as `vm:100`. */
+function resolveGuestSids(site: HaSite, typedGuests: string, cluster: string): string[] {
+  const guests = guestsNamed(site, typedGuests, cluster)
+
+  const template = guests.find((guest) => guest.template)
+  if (template) throw new Refused('ha-template', { name: template.name, guest: template.vmid })
+
+  return guests.map(sidOf).sort()
 }
 
-/** The words of one command together with those that both share. */
-const withShared = ({ summary, ...words }: RuleText, { args, refusals }: typeof en) => ({
-  summary,
-  args,
-  words: words as Record<keyof typeof words, string>,
-  refusals,
-})
+/** Builds a name such as `apart-100-101`. */
+function buildDefaultName(kind: RuleKind, sids: readonly string[]): string {
+  const vmids = sids.map(numberOf)
+  return [kind, ...vmids].join('-').slice(0, maxDefaultNameLength)
+}
+
+/** @throws Refused if the name belongs to a rule of another kind, or if the rule already has exactly these guests */
+function computeChanges(
+  site: HaSite,
+  { kind, rule, sids }: { kind: RuleKind; rule: string; sids: string[] },
+): HaChange[] {
+  const existingRule = site.rules?.find((candidate) => candidate.rule === rule)
+  const currentSettings = existingRule ? ruleSettings(existingRule) : null
+  if (currentSettings && currentSettings.kind !== kind) throw new Refused('ha-name-taken', { rule })
+
+  const newSettings = { kind, sids, nodes: [], strict: false }
+  const changes = withoutUnchanged([{ what: 'rule', id: rule, was: currentSettings, to: newSettings }])
+  if (changes.length === 0) throw new Refused('ha-nothing-to-change', { what: rule })
+
+  return changes
+}
+
+/**
+ * Proxmox refuses to keep more guests apart than its HA manager knows nodes. A new manager learns the nodes during its first
+ * minute, so this refusal is temporary.
+ */
+function refuseIfManagerKnowsTooFewNodes({ manager, nodes }: HaSite, guestCount: number): void {
+  if (!manager) return
+
+  const knownNodeCount = Object.keys(manager.nodes ?? {}).length
+  const isStillLearningNodes = knownNodeCount < nodes.length
+  if (isStillLearningNodes && knownNodeCount < guestCount) {
+    throw new Refused('too-early', { count: guestCount, known: knownNodeCount })
+  }
+}
+
+function addSharedText({ summary, ...words }: RuleText, { args, refusals }: typeof en) {
+  return { summary, args, words: words as Record<keyof typeof words, string>, refusals }
+}
 
 const en = {
   args: { guests: 'Two or more guests managed by HA: 100 101', name: 'Name of the rule. Default: made of the VMIDs' },

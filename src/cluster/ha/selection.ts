@@ -1,10 +1,11 @@
+// Predicts the node that Proxmox's HA manager selects for a guest.
 import { type Affinities, companions, nodeAffinityOf, resourceAffinitiesOf } from './affinity.ts'
 
 /** Where a guest is, and where it is being moved to. */
 export interface Placement {
   node: string
   target?: string
-  /** Not counted as load: it is stopped or not started yet. */
+  /** A guest that is stopped or not started yet does not count as load. */
   idle: boolean
 }
 
@@ -14,18 +15,19 @@ interface Choice {
   sid: string
   affinities: Affinities
   places: Placements
-  /** Nodes that may take it, in any order. */
+  /** The nodes that may take the guest, in any order. */
   online: readonly string[]
   /** Nodes on which its start has already failed. */
   tried?: readonly string[]
 }
 
 /**
- * The node on which Proxmox's HA manager starts a guest that lost its own: rules first, then the node with the fewest
- * guests, then the first by name. Undefined: none is allowed. This is Proxmox's `basic` scheduler; the others use CPU and
- * memory.
+ * Finds the node on which the HA manager starts a guest that lost its own: rules first, then the node with the fewest guests,
+ * then the first by name. This is Proxmox's `basic` scheduler; the others use CPU and memory.
  */
-export const chooseNode = (choice: Choice): string | undefined => leastLoadedNode(choice, findBestNodes(choice))
+export function chooseNode(choice: Choice): string | undefined {
+  return findLeastLoadedNode(choice, findBestNodes(choice))
+}
 
 /**
  * Every node that the HA manager may choose. Other schedulers than `basic` weigh CPU and memory at the moment of the failure,
@@ -33,61 +35,78 @@ export const chooseNode = (choice: Choice): string | undefined => leastLoadedNod
  */
 export function findPossibleNodes(choice: Choice, scheduler = 'basic'): string[] {
   if (scheduler !== 'basic') return findBestNodes(choice)
+
   const node = chooseNode(choice)
   return node === undefined ? [] : [node]
 }
 
-/** The node to which HA moves a guest back when `online` has changed. Undefined: it stays where it is (`at`). */
+/** Finds the node to which HA moves a guest back after `online` has changed, unless it stays on its present node `at`. */
 export function findFailbackTarget(choice: Choice & { at: string }): string | undefined {
-  const best = findBestNodes(choice)
-  return best.includes(choice.at) ? undefined : leastLoadedNode(choice, best)
+  const bestNodes = findBestNodes(choice)
+  return bestNodes.includes(choice.at) ? undefined : findLeastLoadedNode(choice, bestNodes)
 }
 
-/** The most preferred nodes that rules allow, or the one of them with the guests that must be together with this one. */
+/** Finds the most preferred nodes that the rules allow. */
 function findBestNodes(choice: Choice): string[] {
-  const avoided = nodesToAvoid(choice)
-  const allowed = nodesByPriority(choice).map((nodes) =>
-    nodes.filter((node) => !avoided.has(node) && !choice.tried?.includes(node)),
+  const avoidedNodes = findNodesToAvoid(choice)
+  const isAllowed = (node: string) => !avoidedNodes.has(node) && !choice.tried?.includes(node)
+
+  const tiers = groupNodesByPriority(choice).map((nodes) => nodes.filter(isAllowed))
+  const bestTier = tiers.find((nodes) => nodes.length > 0) ?? []
+  return narrowToCompanions(choice, bestTier)
+}
+
+/** Groups the online nodes into tiers of equal priority, the highest first. */
+function groupNodesByPriority({ sid, affinities, online }: Choice): string[][] {
+  // Guests that must be together share one node affinity: the first that any of them has.
+  const [affinity] = [sid, ...companions(affinities, sid)].flatMap((member) => nodeAffinityOf(affinities, member) ?? [])
+
+  const onlineNodes = online.toSorted()
+  const ruleNodes = (affinity?.nodes ?? []).filter(({ node }) => onlineNodes.includes(node))
+  const priorities = [...new Set(ruleNodes.map(({ priority }) => priority))].sort((a, b) => b - a)
+
+  const tiers = priorities.map((priority) =>
+    onlineNodes.filter((name) => ruleNodes.some((ranked) => ranked.node === name && ranked.priority === priority)),
   )
-  return nodeOfCompanions(choice, allowed.find((nodes) => nodes.length > 0) ?? [])
+  if (affinity?.strict) return tiers
+
+  const unlistedNodes = onlineNodes.filter((name) => !ruleNodes.some(({ node }) => node === name))
+  return [...tiers, unlistedNodes]
 }
 
-/** The most preferred first. Guests that must be together share one node affinity: the first that any of them has. */
-function nodesByPriority({ sid, affinities, online }: Choice): string[][] {
-  const sorted = online.toSorted()
-  const [affinity] = [sid, ...companions(affinities, sid)].flatMap((one) => nodeAffinityOf(affinities, one) ?? [])
-  const named = (affinity?.nodes ?? []).filter(({ node }) => sorted.includes(node))
-  const priorities = [...new Set(named.map(({ priority }) => priority))].sort((a, b) => b - a)
-  const groups = priorities.map((priority) =>
-    sorted.filter((name) => named.some((one) => one.node === name && one.priority === priority)),
-  )
-  const others = sorted.filter((name) => !named.some(({ node }) => node === name))
-  return affinity?.strict ? groups : [...groups, others]
+/** Finds the nodes of guests from which this one, or one that must be with it, has to be apart. */
+function findNodesToAvoid({ sid, affinities, places }: Choice): Set<string | undefined> {
+  const members = companions(affinities, sid)
+  const apartRules = members.flatMap((member) => resourceAffinitiesOf(affinities, 'apart', member))
+
+  const separatedSids = apartRules
+    .flatMap(({ sids }) => sids.filter((otherSid) => !members.includes(otherSid)))
+    .flatMap((otherSid) => companions(affinities, otherSid))
+  return new Set(separatedSids.flatMap((otherSid) => [places[otherSid]?.node, places[otherSid]?.target]))
 }
 
-/** Nodes of guests from which this one, or one that must be with it, has to be separate. */
-function nodesToAvoid({ sid, affinities, places }: Choice): Set<string | undefined> {
-  const group = companions(affinities, sid)
-  const opponents = group
-    .flatMap((one) => resourceAffinitiesOf(affinities, 'apart', one))
-    .flatMap(({ sids }) => sids.filter((one) => !group.includes(one)))
-    .flatMap((opponent) => companions(affinities, opponent))
-  return new Set(opponents.flatMap((opponent) => [places[opponent]?.node, places[opponent]?.target]))
-}
+/** Keeps only the node with most of the guests that must be together with this one, if any of the nodes has such a guest. */
+function narrowToCompanions({ sid, affinities, places }: Choice, nodes: string[]): string[] {
+  const countByNode = new Map<string, number>()
+  for (const companion of companions(affinities, sid)) {
+    if (companion === sid) continue
 
-/** The node with most of the guests that must be together with this one; all nodes if none of them has any. */
-function nodeOfCompanions({ sid, affinities, places }: Choice, nodes: string[]): string[] {
-  const counts = new Map<string, number>()
-  for (const other of companions(affinities, sid)) {
-    const at = other === sid ? undefined : (places[other]?.target ?? places[other]?.node)
-    if (at !== undefined && nodes.includes(at)) counts.set(at, (counts.get(at) ?? 0) + 1)
+    const node = places[companion]?.target ?? places[companion]?.node
+    if (node !== undefined && nodes.includes(node)) countByNode.set(node, (countByNode.get(node) ?? 0) + 1)
   }
-  const [most] = [...counts].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1))
-  return most ? [most[0]] : nodes
+
+  const [fullestNode] = [...countByNode.keys()].sort(
+    (a, b) => countByNode.get(b)! - countByNode.get(a)! || compareNames(a, b),
+  )
+  return fullestNode === undefined ? nodes : [fullestNode]
 }
 
-function leastLoadedNode({ places }: Choice, nodes: string[]): string | undefined {
-  const load = (node: string) =>
-    Object.values(places).filter((one) => !one.idle && (one.node === node || one.target === node)).length
-  return [...nodes].sort((a, b) => load(a) - load(b) || (a < b ? -1 : 1))[0]
+function findLeastLoadedNode({ places }: Choice, nodes: string[]): string | undefined {
+  const activeGuests = Object.values(places).filter(({ idle }) => !idle)
+  const countGuests = (name: string) =>
+    activeGuests.filter(({ node, target }) => node === name || target === name).length
+
+  return nodes.toSorted((a, b) => countGuests(a) - countGuests(b) || compareNames(a, b))[0]
 }
+
+const compareNames = (a: string, b: string): number => (a < b ? -1 : 1)

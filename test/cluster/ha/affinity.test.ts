@@ -14,7 +14,7 @@ import {
 } from '../../../src/cluster/ha/affinity.ts'
 import { applyChanges, type HaChange, withoutUnchanged } from '../../../src/cluster/ha/changes.ts'
 import { planChanges } from '../../../src/cluster/ha/config-plan.ts'
-import { conflictsOf, conflictsWith } from '../../../src/cluster/ha/conflicts.ts'
+import { conflictsWith, findConflicts } from '../../../src/cluster/ha/conflicts.ts'
 import { shellCommand } from '../../../src/cluster/ha/describe-changes.ts'
 import { joinNodeAffinity, leaveRules } from '../../../src/cluster/ha/rule-members.ts'
 import { en } from '../../../src/text/en.ts'
@@ -72,7 +72,7 @@ describe('nodes with priorities', () => {
 describe('conflicts of a rule are found before the call', () => {
   const managed = ['vm:1', 'vm:2', 'vm:3', 'vm:4']
   const codes = (affinities: Affinities) =>
-    conflictsOf(affinities, { nodes, managed, mayBeEmpty: false }).map(({ code }) => code)
+    findConflicts(affinities, { nodes, managed, mayBeEmpty: false }).map(({ code }) => code)
 
   test.each<[string, Affinities, string[]]>([
     [
@@ -143,7 +143,7 @@ describe('conflicts of a rule are found before the call', () => {
       if (!last) continue
       const affinities = affinitiesOf({ rules: last.rules, managed: last.resources })
       const site = { nodes: Object.keys(last.nodes), managed: last.resources.map(({ sid }) => sid), mayBeEmpty: false }
-      const conflicts = conflictsOf(affinities, site)
+      const conflicts = findConflicts(affinities, site)
       for (const { rule, errors, disabled } of last.rules) {
         if (disabled) continue
         rules += 1

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import type { Reason } from '../../../src/cluster/ha/why/reason.ts'
 import { whyOf } from '../../../src/cluster/ha/why/why.ts'
-import type { Reason, WhyFacts } from '../../../src/cluster/ha/why/why-facts.ts'
+import type { WhyFacts } from '../../../src/cluster/ha/why/why-facts.ts'
 import { momentsOf, scenarios, whyFacts } from './timelines.ts'
 
 /** How each recorded scenario ends for its guests; who is not named runs as wanted, where no rule has a say. */

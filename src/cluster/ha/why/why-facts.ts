@@ -1,3 +1,4 @@
+// Reads the facts from which the command `why` explains the state of a guest and the node that it is on.
 import { Unavailable } from '../../../core/errors.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import type { Guest, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
@@ -6,132 +7,192 @@ import type { HaSite } from '../../guests/ha-state.ts'
 import { type Affinities, affinitiesOf } from '../affinity.ts'
 import { findStartBlockers, type StartBlocker } from '../prediction/start-blockers.ts'
 import { readStartFacts } from '../prediction/start-facts.ts'
-import type { reasonsEn } from './texts.ts'
 
-/** What is known of a guest and of its cluster. What could not be read is absent. */
+export type { ReasonCode } from './reason.ts'
+
+/** What is known of a guest and of its cluster. Anything that could not be read is left out. */
 export interface WhyFacts {
+  /** The guest's id in HA, such as `vm:100`. */
   sid: string
-  /**
-   * Absent: there is no such guest. `status` is from its own node, because for up to a minute the cluster's list shows the
-   * guests of a failed node as running. `no-answer`: the node does not answer.
-   */
-  guest?: { node: string; status: string; template: boolean; lock?: string }
-  /** `GET /cluster/ha/status/current`. */
-  entries: readonly Entry[]
+  /** Left out if HA still manages a guest that no longer exists. */
+  guest?: GuestState
+  /** The answer to `GET /cluster/ha/status/current`. */
+  entries: readonly HaStatusEntry[]
   manager?: Pick<ManagerStatus, 'nodes' | 'services' | 'lrms'>
   resource?: Pick<HaResource, 'state' | 'maxRestart' | 'maxRelocate' | 'failback'>
   affinities: Affinities
-  /** Rules that Proxmox ignores, with its reason. */
-  ignored: readonly { rule: string; sids: readonly string[]; raw: string }[]
+  /** The rules that Proxmox ignores because of a conflict. */
+  ignored: readonly IgnoredRule[]
   nodes: readonly { name: string; online: boolean }[]
-  /** What prevents its start on other nodes. */
+  /** What prevents the guest from starting on other nodes. */
   startBlockers?: readonly StartBlocker[]
-  /** Disks whose storage its own node cannot reach now. */
-  lost?: readonly { key: string; storage: string }[]
-  /** Its last finished task. */
+  /** The disks whose storage the guest's node cannot reach now. */
+  lost?: readonly Disk[]
+  /** The guest's last finished task. */
   lastTask?: { type: string; node: string; user: string }
-  /** Its last finished task, if that failed. */
-  lastFailed?: { type: string; node: string; raw: string; cause?: string }
+  /** The same task, if it failed. */
+  lastFailed?: FailedTask
 }
 
-type Entry = Partial<HaEntry> & Pick<HaEntry, 'node'>
+export interface GuestState {
+  node: string
+  /**
+   * The status that the guest's own node reports, or `no-answer`. The cluster's list is not used, because it shows the guests
+   * of a failed node as running for up to a minute.
+   */
+  status: string
+  template: boolean
+  lock?: string
+}
 
-/** Each has a text. */
-export type ReasonCode = keyof typeof reasonsEn
+export type HaStatusEntry = Partial<HaEntry> & Pick<HaEntry, 'node'>
 
-export interface Reason {
-  code: ReasonCode
-  values: Record<string, string | number>
+interface IgnoredRule {
+  rule: string
+  sids: readonly string[]
   /** Proxmox's own message. */
-  raw?: string
+  raw: string
 }
 
-export const reason = (code: ReasonCode, values: Reason['values'] = {}): Reason => ({ code, values })
-
-/** The guest's entry in the HA status; undefined: HA does not manage it. */
-export const entryOf = ({ entries, sid }: WhyFacts) =>
-  entries.find((entry) => entry.type === 'service' && entry.sid === sid)
-
-export const isOffline = ({ nodes }: WhyFacts, node: string): boolean =>
-  nodes.some(({ name, online }) => name === node && !online)
-
-/** Proxmox calls its HA manager dead after this many seconds without an update. */
-export const silentAfterSeconds = 30
-
-/** For how many seconds the HA manager has not updated its status, by the clock of the nodes' HA services. */
-export function masterSilence(entries: WhyFacts['entries']): number {
-  const times = entries.flatMap(({ type, timestamp }) => (type === 'lrm' && timestamp !== undefined ? [timestamp] : []))
-  const newest = Math.max(0, ...times)
-  return Math.max(0, newest - (entries.find(({ type }) => type === 'master')?.timestamp ?? newest))
+interface Disk {
+  /** The key in the guest's configuration, such as `scsi0`. */
+  key: string
+  storage: string
 }
 
-/** The node of a guest must answer within this time; the whole card within 3 s. */
+interface FailedTask {
+  type: string
+  node: string
+  /** Proxmox's own message. */
+  raw: string
+  /** What that message means, if it is a known one. */
+  cause?: string
+}
+
+interface ReadOptions {
+  signal: AbortSignal
+  /** Returns the meaning of a task's error message, if it is a known one. */
+  explainError(error: string): string | undefined
+}
+
+/** The whole answer is due within 3 s, so the guest's node gets less than that. */
 const nodeTimeoutMs = 2000
 
-/**
- * Reads what the guest's node, the storages and the last tasks tell. A node that is offline is not asked.
- * @param guest undefined: HA still manages a guest that no longer exists
- * @param explainError what an error of a task means, if that is known
- */
+/** Adds what the guest's node, the storages and the task list report to the HA state of the cluster. */
 export async function readWhyFacts(
   proxmox: ProxmoxPort,
   site: HaSite,
   { sid, vmid, guest }: { sid: string; vmid: number; guest?: Guest | undefined },
-  { signal, explainError }: { signal: AbortSignal; explainError(error: string): string | undefined },
+  { signal, explainError }: ReadOptions,
 ): Promise<WhyFacts> {
   const nodes = site.nodes.map(({ name, status }) => ({ name, online: status !== 'offline' }))
-  const names = nodes.map(({ name }) => name)
-  const asked = nodes.some(({ name, online }) => name === guest?.node && online) ? guest : undefined
-  const options = { signal, timeoutMs: nodeTimeoutMs }
-  const [status, config, lastTask] = await Promise.all([
-    asked ? readStatus(proxmox, asked, options) : 'unknown',
-    asked ? proxmox.guestConfig(asked, options).catch(() => undefined) : undefined,
+  const isNodeOnline = nodes.some(({ name, online }) => name === guest?.node && online)
+
+  const [{ status, config }, lastTask] = await Promise.all([
+    guest && isNodeOnline ? readFromGuestNode(proxmox, guest, signal) : { status: 'unknown', config: undefined },
     readLastTask(proxmox, vmid, signal),
   ])
-  const startFacts = config && (await readStartFacts(proxmox, [config], signal).catch(() => undefined))
-  const resource = site.managed.find((one) => one.sid === sid)
-  const error = lastTask && /^(?:OK$|WARNINGS)/.test(lastTask.exit ?? 'OK') ? undefined : lastTask?.exit
-  const cause = error === undefined ? undefined : explainError(error)
-  return {
+
+  const facts: WhyFacts = {
     sid,
-    ...(guest ? { guest: { ...guest, status, ...(config?.lock ? { lock: config.lock } : {}) } } : {}),
     entries: site.entries,
-    ...(site.manager ? { manager: site.manager } : {}),
-    ...(resource ? { resource } : {}),
     affinities: affinitiesOf(site),
-    ignored: (site.rules ?? []).flatMap(({ rule, resources: sids, errors }) =>
-      Object.keys(errors).length === 0 ? [] : [{ rule, sids, raw: Object.values(errors).flat().join('; ') }],
-    ),
+    ignored: listIgnoredRules(site),
     nodes,
-    lost: parseConfig(config ?? {}).disks.flatMap(({ key, storage }) => {
-      const row = site.storages.find((one) => one.storage === storage && one.node === guest?.node)
-      return row?.status === 'unknown' ? [{ key, storage }] : []
-    }),
-    startBlockers: guest && config && startFacts ? findStartBlockers(guest, config, startFacts, names) : [],
-    ...(lastTask ? { lastTask } : {}),
-    ...(lastTask && error !== undefined
-      ? { lastFailed: { ...lastTask, raw: error, ...(cause === undefined ? {} : { cause }) } }
-      : {}),
+    lost: [],
+    startBlockers: [],
   }
+
+  const resource = site.managed.find((managed) => managed.sid === sid)
+  if (resource) facts.resource = resource
+  if (site.manager) facts.manager = site.manager
+
+  if (guest) {
+    facts.guest = { ...guest, status }
+    if (config?.lock) facts.guest.lock = config.lock
+  }
+
+  if (guest && config) {
+    facts.lost = findUnreachableDisks(site, guest.node, parseConfig(config).disks)
+
+    const startFacts = await readStartFacts(proxmox, [config], signal).catch(() => undefined)
+    const nodeNames = nodes.map(({ name }) => name)
+    if (startFacts) facts.startBlockers = findStartBlockers(guest, config, startFacts, nodeNames)
+  }
+
+  if (lastTask) {
+    facts.lastTask = lastTask
+    const failure = findFailure(lastTask, explainError)
+    if (failure) facts.lastFailed = failure
+  }
+
+  return facts
 }
 
-async function readStatus(
-  proxmox: ProxmoxPort,
-  guest: Guest,
-  options: { signal: AbortSignal; timeoutMs: number },
-): Promise<string> {
+async function readFromGuestNode(proxmox: ProxmoxPort, guest: Guest, signal: AbortSignal) {
+  const [status, config] = await Promise.all([
+    readStatus(proxmox, guest, signal),
+    proxmox.guestConfig(guest, { signal, timeoutMs: nodeTimeoutMs }).catch(() => undefined),
+  ])
+  return { status, config }
+}
+
+async function readStatus(proxmox: ProxmoxPort, guest: Guest, signal: AbortSignal): Promise<string> {
   try {
-    return (await proxmox.guestState(guest, options)).status
+    const { status } = await proxmox.guestState(guest, { signal, timeoutMs: nodeTimeoutMs })
+    return status
   } catch (error) {
-    const isNodeAway = error instanceof Unavailable || (error as { nodeUnreachable?: boolean }).nodeUnreachable === true
-    return isNodeAway ? 'no-answer' : guest.status
+    const { nodeUnreachable } = error as { nodeUnreachable?: boolean }
+    return error instanceof Unavailable || nodeUnreachable === true ? 'no-answer' : guest.status
   }
 }
 
-/** The guest's newest task that ended. Failures before it explain nothing any more. */
+/** Only the newest finished task counts, because a failure before it no longer explains anything. */
 async function readLastTask(proxmox: ProxmoxPort, vmid: number, signal: AbortSignal): Promise<Task | undefined> {
   const tasks = await proxmox.clusterTasks({ signal }).catch(() => [])
-  return tasks
-    .filter(({ id, endtime, type }) => id === String(vmid) && endtime !== undefined && !type.startsWith('ha'))
-    .sort((a, b) => b.endtime! - a.endtime!)[0]
+
+  const guestTasks = tasks.filter(({ id, type }) => id === String(vmid) && !type.startsWith('ha'))
+  const finishedTasks = guestTasks.filter(({ endtime }) => endtime !== undefined)
+  return finishedTasks.sort((a, b) => b.endtime! - a.endtime!)[0]
+}
+
+function findFailure(task: Task, explainError: ReadOptions['explainError']): FailedTask | undefined {
+  const exitStatus = task.exit ?? 'OK'
+  if (exitStatus === 'OK' || exitStatus.startsWith('WARNINGS')) return undefined
+
+  const failure: FailedTask = { ...task, raw: exitStatus }
+  const cause = explainError(exitStatus)
+  if (cause !== undefined) failure.cause = cause
+  return failure
+}
+
+function listIgnoredRules({ rules = [] }: HaSite): IgnoredRule[] {
+  return rules
+    .filter(({ errors }) => Object.keys(errors).length > 0)
+    .map(({ rule, resources, errors }) => ({ rule, sids: resources, raw: Object.values(errors).flat().join('; ') }))
+}
+
+/** Proxmox lists a storage as `unknown` on a node that cannot reach it. */
+function findUnreachableDisks({ storages }: HaSite, nodeName: string, disks: readonly Disk[]): Disk[] {
+  const nodeStorages = storages.filter(({ node }) => node === nodeName)
+  const isUnreachable = (disk: Disk) =>
+    nodeStorages.find(({ storage }) => storage === disk.storage)?.status === 'unknown'
+  return disks.filter(isUnreachable).map(({ key, storage }) => ({ key, storage }))
+}
+
+/** Proxmox calls its HA manager dead after this many seconds without an update. */
+export const silentAfterSeconds = 30
+
+/** Returns the seconds since the HA manager last updated its status, by the clock of the nodes' own HA services (LRMs). */
+export function secondsSinceManagerUpdate(entries: readonly HaStatusEntry[]): number {
+  const lrmTimestamps = entries.filter(({ type }) => type === 'lrm').map(({ timestamp }) => timestamp ?? 0)
+  const now = Math.max(0, ...lrmTimestamps)
+
+  const updatedAt = entries.find(({ type }) => type === 'master')?.timestamp ?? now
+  return Math.max(0, now - updatedAt)
+}
+
+/** Finds the guest's entry in the HA status. It has none unless HA manages it. */
+export function findHaEntry({ entries, sid }: WhyFacts): HaStatusEntry | undefined {
+  return entries.find((entry) => entry.type === 'service' && entry.sid === sid)
 }

@@ -1,74 +1,115 @@
-import { allowedNodes, companions, nodeAffinityOf, preferredNodes, resourceAffinitiesOf } from '../affinity.ts'
+// Explains why HA runs a guest on its present node, or why it finds no node for it.
+import {
+  allowedNodes,
+  companions,
+  type NodeAffinity,
+  nodeAffinityOf,
+  preferredNodes,
+  resourceAffinitiesOf,
+} from '../affinity.ts'
 import { receivingNodes } from '../receiving-nodes.ts'
-import { entryOf, type Reason, reason, type WhyFacts } from './why-facts.ts'
+import { type Reason, reason } from './reason.ts'
+import { findHaEntry, type WhyFacts } from './why-facts.ts'
 
-/** For a running guest: which rule or event brought it to its node. Empty: unknown. */
+/** A guest that must not share a node with the one that is explained. */
+interface SeparatedGuest {
+  sid: string
+  node: string
+  rule: string
+}
+
+/** Finds the rule or event that brought a running guest to its node. The list is empty if none explains it. */
 export function explainNode(facts: WhyFacts): Reason[] {
-  const { sid, affinities, manager, resource } = facts
-  const entry = entryOf(facts)
+  const { sid, affinities, manager } = facts
+  const entry = findHaEntry(facts)
   if (entry?.state !== 'started') return []
   const { node } = entry
-  const home = manager?.services[sid]?.maintenanceNode
-  if (home && home !== node) return [reason('away-for-maintenance', { node, home })]
-  const leaving = leavingMaintenance(facts, node)
-  if (leaving.length > 0) return leaving
+
+  const maintenanceNode = manager?.services[sid]?.maintenanceNode
+  if (maintenanceNode && maintenanceNode !== node) {
+    return [reason('away-for-maintenance', { node, home: maintenanceNode })]
+  }
+
+  const maintenanceReasons = explainLeavingMaintenance(facts, node)
+  if (maintenanceReasons.length > 0) return maintenanceReasons
+
   const affinity = nodeAffinityOf(affinities, sid)
-  if (!affinity) return [explainWithoutPreference(facts, node)]
-  const { name: rule, nodes } = affinity
-  const available = preferredNodes(affinities, sid, availableNodes(facts)).filter((name) =>
-    nodes.some((one) => one.node === name),
+  return affinity ? explainByNodeAffinity(facts, node, affinity) : [explainWithoutNodeAffinity(facts, node)]
+}
+
+function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffinity): Reason[] {
+  const { sid, affinities, resource } = facts
+  const rule = affinity.name
+  const ruleNodes = affinity.nodes.map((ranked) => ranked.node)
+
+  const bestAvailable = preferredNodes(affinities, sid, listAvailableNodes(facts)).filter((name) =>
+    ruleNodes.includes(name),
   )
-  if (available.includes(node)) {
-    const best = nodes.filter(({ priority }) => priority === nodes[0]!.priority).map((one) => one.node)
-    if (best.includes(node)) return [reason('on-favourite', { node, rule })]
-    return [reason('favourite-away', { node, rule, away: best.join(', ') })]
+  if (bestAvailable.length === 0) return [reason('favourite-away', { node, rule, away: ruleNodes.join(', ') })]
+
+  if (bestAvailable.includes(node)) {
+    const topPriority = affinity.nodes[0]!.priority
+    const topNodes = affinity.nodes.filter(({ priority }) => priority === topPriority).map((ranked) => ranked.node)
+    if (topNodes.includes(node)) return [reason('on-favourite', { node, rule })]
+    return [reason('favourite-away', { node, rule, away: topNodes.join(', ') })]
   }
-  if (available.length === 0) {
-    return [reason('favourite-away', { node, rule, away: nodes.map((one) => one.node).join(', ') })]
-  }
-  const apart = separatedGuests(facts).find((one) => available.includes(one.node))
-  if (apart) return [reason('kept-apart', { node, rule: apart.rule, sids: apart.sid, away: apart.node })]
-  if (resource && !resource.failback) return [reason('failback-off', { node, rule, home: available.join(', ') })]
+
+  // A better node is available, so something must keep the guest from moving there.
+  const occupant = listSeparatedGuests(facts).find((other) => bestAvailable.includes(other.node))
+  if (occupant) return [reason('kept-apart', { node, rule: occupant.rule, sids: occupant.sid, away: occupant.node })]
+  if (resource && !resource.failback) return [reason('failback-off', { node, rule, home: bestAvailable.join(', ') })]
   return []
 }
 
-function explainWithoutPreference({ affinities, sid, entries }: WhyFacts, node: string): Reason {
-  const [rule] = resourceAffinitiesOf(affinities, 'together', sid)
-  const present = companions(affinities, sid).filter(
-    (one) => one !== sid && entries.some((entry) => entry.sid === one && entry.node === node),
-  )
-  if (!rule || present.length === 0) return reason('runs-as-wanted', { node })
-  return reason('follows', { node, sids: present.join(', '), rule: rule.name })
+function explainWithoutNodeAffinity({ affinities, sid, entries }: WhyFacts, node: string): Reason {
+  const [togetherRule] = resourceAffinitiesOf(affinities, 'together', sid)
+  const isOnSameNode = (otherSid: string) => entries.some((entry) => entry.sid === otherSid && entry.node === node)
+  const companionSids = companions(affinities, sid).filter((otherSid) => otherSid !== sid && isOnSameNode(otherSid))
+
+  if (!togetherRule || companionSids.length === 0) return reason('runs-as-wanted', { node })
+  return reason('follows', { node, sids: companionSids.join(', '), rule: togetherRule.name })
 }
 
-/** Why HA finds no node for a guest whose node failed. */
+/** Explains why HA finds no new node for a guest whose node has failed. */
 export function explainNoTarget(facts: WhyFacts, node: string): Reason {
   const { sid, affinities } = facts
   const affinity = nodeAffinityOf(affinities, sid)
-  const allowed = allowedNodes(affinities, sid, availableNodes(facts))
-  if (affinity?.strict && allowed.length === 0) {
-    const nodes = affinity.nodes.map((one) => one.node).join(', ')
+  const candidates = allowedNodes(affinities, sid, listAvailableNodes(facts))
+
+  if (affinity?.strict && candidates.length === 0) {
+    const nodes = affinity.nodes.map((ranked) => ranked.node).join(', ')
     return reason('no-target-strict', { node, rule: affinity.name, nodes })
   }
-  const apart = separatedGuests(facts)
-  const isOccupied = (name: string) => apart.some((other) => other.node === name)
-  if (!apart[0] || allowed.length === 0 || !allowed.every(isOccupied)) return reason('no-target', { node })
-  return reason('no-target-apart', { node, rule: apart[0].rule, sids: apart.map((one) => one.sid).join(', ') })
+
+  const separatedGuests = listSeparatedGuests(facts)
+  const isOccupied = (name: string) => separatedGuests.some((other) => other.node === name)
+  if (candidates.length > 0 && candidates.every(isOccupied)) {
+    const sids = separatedGuests.map((other) => other.sid).join(', ')
+    return reason('no-target-apart', { node, rule: separatedGuests[0]!.rule, sids })
+  }
+
+  return reason('no-target', { node })
 }
 
-export const leavingMaintenance = ({ manager }: WhyFacts, node: string): Reason[] =>
-  manager?.nodes[node] === 'maintenance' ? [reason('leaving-maintenance', { node })] : []
+export function explainLeavingMaintenance({ manager }: WhyFacts, node: string): Reason[] {
+  return manager?.nodes[node] === 'maintenance' ? [reason('leaving-maintenance', { node })] : []
+}
 
-/** Nodes on which HA may start guests. */
-const availableNodes = ({ nodes, manager }: WhyFacts): string[] =>
-  receivingNodes({ nodes: nodes.map(({ name, online }) => ({ name, status: online ? 'online' : 'offline' })), manager })
+/** Lists the nodes on which HA may start guests. */
+function listAvailableNodes({ nodes, manager }: WhyFacts): string[] {
+  return receivingNodes({
+    nodes: nodes.map(({ name, online }) => ({ name, status: online ? 'online' : 'offline' })),
+    manager,
+  })
+}
 
-/** The guests that must not be on the same node as this one, and their nodes. */
-const separatedGuests = ({ affinities, sid, entries }: WhyFacts): { sid: string; node: string; rule: string }[] =>
-  resourceAffinitiesOf(affinities, 'apart', sid).flatMap(({ name, sids }) =>
-    entries.flatMap((entry) =>
-      entry.sid !== undefined && entry.sid !== sid && sids.includes(entry.sid)
-        ? [{ sid: entry.sid, node: entry.node, rule: name }]
-        : [],
-    ),
-  )
+function listSeparatedGuests({ affinities, sid, entries }: WhyFacts): SeparatedGuest[] {
+  const guests: SeparatedGuest[] = []
+  for (const rule of resourceAffinitiesOf(affinities, 'apart', sid)) {
+    for (const entry of entries) {
+      if (entry.sid === undefined || entry.sid === sid) continue
+      if (rule.sids.includes(entry.sid)) guests.push({ sid: entry.sid, node: entry.node, rule: rule.name })
+    }
+  }
+  return guests
+}

@@ -1,130 +1,168 @@
 import type { StartBlocker } from '../prediction/start-blockers.ts'
+import { type Reason, reason } from './reason.ts'
 import {
-  entryOf,
-  isOffline,
-  masterSilence,
-  type Reason,
-  reason,
+  findHaEntry,
+  type GuestState,
+  type HaStatusEntry,
+  secondsSinceManagerUpdate,
   silentAfterSeconds,
   type WhyFacts,
 } from './why-facts.ts'
-import { explainNode, explainNoTarget, leavingMaintenance } from './why-node.ts'
+import { explainLeavingMaintenance, explainNode, explainNoTarget } from './why-node.ts'
 
 /**
- * Explains why a guest is in its state and on its node. Checked in this order, and the first that has an answer is the main
- * reason: the cluster (no quorum, HA disarmed…), the guest's HA state, the rules that chose its node. Further reasons
- * follow. Empty: unknown.
+ * Explains why a guest is in its state and on its node. The main reasons come from the first of these that has any: the
+ * cluster (no quorum, HA disarmed), the guest's HA state, and the rules that chose its node. If nothing explains it, the list
+ * is empty.
  */
 export function whyOf(facts: WhyFacts): Reason[] {
-  const decisive = explainCluster(facts) ?? explainState(facts) ?? explainNode(facts)
-  return [...lostDisks(facts), ...decisive, ...additionalReasons(facts, decisive)]
+  const mainReasons = explainCluster(facts) ?? explainHaState(facts) ?? explainNode(facts)
+  return [...explainLostDisks(facts), ...mainReasons, ...listAdditionalReasons(facts, mainReasons)]
 }
 
 /** Proxmox shows a guest as running although it is blocked because a disk cannot be reached. */
-function lostDisks({ guest, lost = [] }: WhyFacts): Reason[] {
+function explainLostDisks({ guest, lost = [] }: WhyFacts): Reason[] {
   if (guest?.status !== 'running') return []
   return lost.map(({ key, storage }) => reason('disk-lost', { key, storage, node: guest.node }))
 }
 
-/** Reasons that concern all guests, and those of guests that HA does not manage. */
+/** Finds reasons that concern all guests, and those of guests that HA does not manage. */
 function explainCluster(facts: WhyFacts): Reason[] | undefined {
   const { sid, guest, entries } = facts
-  const entry = entryOf(facts)
+  const entry = findHaEntry(facts)
   if (!guest && !entry) return [reason('no-guest', { sid })]
+
   const quorum = entries.find(({ type }) => type === 'quorum')
   if (quorum && !quorum.quorate) return [reason('no-quorum', { node: quorum.node })]
-  if (!entry) return guest ? unmanaged(guest, facts) : undefined
+
+  if (!entry) return guest && [explainUnmanaged(facts, guest)]
   if (entry.state === 'deleting') return [reason('let-go')]
   if (entry.requestState === 'ignored') return [reason('ignored')]
-  return disarmed(facts) ?? withoutManager(facts)
+
+  return explainDisarmed(facts) ?? explainMissingManager(facts)
 }
 
-function unmanaged({ template, status, node }: NonNullable<WhyFacts['guest']>, facts: WhyFacts): Reason[] {
-  if (template) return [reason('is-template')]
-  if (isOffline(facts, node)) return [reason('node-offline', { node })]
-  return [status === 'running' ? reason('runs-unmanaged', { node }) : explainStopped(facts, node)]
+function explainUnmanaged(facts: WhyFacts, { template, status, node }: GuestState): Reason {
+  if (template) return reason('is-template')
+  if (isOffline(facts, node)) return reason('node-offline', { node })
+  if (status === 'running') return reason('runs-unmanaged', { node })
+  return explainStopped(facts, node)
 }
 
 /** The last task tells who stopped a guest that HA does not manage. */
 function explainStopped({ lastTask }: WhyFacts, node: string): Reason {
   if (!lastTask) return reason('off-unmanaged', { node })
-  const { type } = lastTask
-  if (/^(?:qm|vz)(?:stop|shutdown)$/.test(type))
-    return reason('stopped-by', { type, node: lastTask.node, user: lastTask.user })
-  if (/^(?:qm|vz)(?:start|reboot|reset)$/.test(type)) return reason('stopped-without-task')
-  return reason(/^(?:qm|vz)(?:create|clone|restore)$/.test(type) ? 'never-started' : 'off-unmanaged', { node })
+
+  // The task types of VMs begin with "qm", and those of containers with "vz".
+  const action = /^(?:qm|vz)(.+)$/.exec(lastTask.type)?.[1]
+  switch (action) {
+    case 'stop':
+    case 'shutdown':
+      return reason('stopped-by', { type: lastTask.type, node: lastTask.node, user: lastTask.user })
+    case 'start':
+    case 'reboot':
+    case 'reset':
+      return reason('stopped-without-task')
+    case 'create':
+    case 'clone':
+    case 'restore':
+      return reason('never-started', { node })
+    default:
+      return reason('off-unmanaged', { node })
+  }
 }
 
-function disarmed({ entries }: WhyFacts): Reason[] | undefined {
+function explainDisarmed({ entries }: WhyFacts): Reason[] | undefined {
   const fencing = entries.find(({ type }) => type === 'fencing')
   const mode = fencing?.resourceMode ?? ''
+
   if (fencing?.armedState === 'disarmed') return [reason('disarmed', { mode })]
   if (fencing?.armedState === 'disarming') return [reason('disarming', { mode })]
   return undefined
 }
 
-/** No HA manager is active, or it no longer updates its status. */
-function withoutManager(facts: WhyFacts): Reason[] | undefined {
+function explainMissingManager(facts: WhyFacts): Reason[] | undefined {
   const master = facts.entries.find(({ type }) => type === 'master')
-  const queued = entryOf(facts)?.state === 'queued' ? [reason('queued')] : []
-  if (!master) return [...queued, reason('no-master')]
-  const seconds = masterSilence(facts.entries)
-  return seconds > silentAfterSeconds ? [reason('master-silent', { node: master.node, seconds })] : undefined
-}
+  if (!master) {
+    const isQueued = findHaEntry(facts)?.state === 'queued'
+    return isQueued ? [reason('queued'), reason('no-master')] : [reason('no-master')]
+  }
 
-/** Explains the HA manager's state of the guest. */
-function explainState(facts: WhyFacts): Reason[] | undefined {
-  const entry = entryOf(facts)!
-  const { sid, guest, resource } = facts
-  const { node } = entry
-  const managed = facts.manager?.services[sid]
-  const state = entry.crmState ?? entry.state ?? ''
-  if (entry.state === 'queued') return [...templateReason(facts), reason('queued')]
-  if (entry.state === 'clearing error flag') return [reason('clearing', { node })]
-  if (state === 'error') return [...templateReason(facts), explainError(facts)]
-  if (state === 'freeze') return [reason(isOffline(facts, node) ? 'frozen-node-gone' : 'frozen', { node })]
-  if (state === 'fence') return [reason('fencing', { node })]
-  if (state === 'recovery') return [explainNoTarget(facts, node)]
-  if (isOffline(facts, guest?.node ?? node) && state !== 'stopped') {
-    return [reason('node-offline', { node: guest?.node ?? node })]
-  }
-  if (state === 'migrate' || state === 'relocate' || state === 'request_start_balance') {
-    return [...leavingMaintenance(facts, node), reason('moving', { node, target: managed?.target ?? '?', how: state })]
-  }
-  if (entry.state === 'stopping' || state === 'request_stop') return [reason('stopping', { node })]
-  if (entry.state === 'disabled') return [reason('off-disabled', { node })]
-  if (state === 'stopped' && (resource?.state ?? entry.requestState) === 'stopped') {
-    return [reason('off-as-wanted', { node })]
-  }
-  if (entry.state === 'starting' || state === 'request_start' || state === 'stopped') {
-    return [...templateReason(facts), explainStart(facts, node, guest?.status === 'running')]
-  }
+  const seconds = secondsSinceManagerUpdate(facts.entries)
+  if (seconds > silentAfterSeconds) return [reason('master-silent', { node: master.node, seconds })]
   return undefined
 }
 
-const templateReason = ({ guest }: WhyFacts) => (guest?.template ? [reason('template')] : [])
+/** `entry.state` is the state that Proxmox shows to people, and `crmState` is the HA manager's internal one. */
+function explainHaState(facts: WhyFacts): Reason[] | undefined {
+  const entry = findHaEntry(facts)!
+  const { node } = entry
+  const crmState = entry.crmState ?? entry.state ?? ''
 
-/** Three causes: it is on another node than HA expects, its start failed on too many nodes, or something the API does not tell. */
+  if (entry.state === 'queued') return [...explainTemplate(facts), reason('queued')]
+  if (entry.state === 'clearing error flag') return [reason('clearing', { node })]
+  if (crmState === 'error') return [...explainTemplate(facts), explainError(facts)]
+
+  if (crmState === 'freeze') return [reason(isOffline(facts, node) ? 'frozen-node-gone' : 'frozen', { node })]
+  if (crmState === 'fence') return [reason('fencing', { node })]
+  if (crmState === 'recovery') return [explainNoTarget(facts, node)]
+
+  const guestNode = facts.guest?.node ?? node
+  if (isOffline(facts, guestNode) && crmState !== 'stopped') return [reason('node-offline', { node: guestNode })]
+
+  const isMoving = ['migrate', 'relocate', 'request_start_balance'].includes(crmState)
+  if (isMoving) {
+    const target = facts.manager?.services[facts.sid]?.target ?? '?'
+    return [...explainLeavingMaintenance(facts, node), reason('moving', { node, target, how: crmState })]
+  }
+
+  return explainPowerState(facts, entry, crmState)
+}
+
+function explainPowerState(facts: WhyFacts, entry: HaStatusEntry, crmState: string): Reason[] | undefined {
+  const { node } = entry
+  if (entry.state === 'stopping' || crmState === 'request_stop') return [reason('stopping', { node })]
+  if (entry.state === 'disabled') return [reason('off-disabled', { node })]
+
+  const requestedState = facts.resource?.state ?? entry.requestState
+  if (crmState === 'stopped' && requestedState === 'stopped') return [reason('off-as-wanted', { node })]
+
+  const isStarting = entry.state === 'starting' || crmState === 'request_start' || crmState === 'stopped'
+  if (isStarting) return [...explainTemplate(facts), explainStart(facts, node)]
+  return undefined
+}
+
+function explainTemplate({ guest }: WhyFacts): Reason[] {
+  return guest?.template ? [reason('template')] : []
+}
+
+/** The API does not tell why a guest is in the state "error", but two of the causes can be inferred. */
 function explainError({ sid, manager, resource, guest, entries }: WhyFacts): Reason {
-  const failed = manager?.services[sid]?.failedNodes ?? []
-  const { maxRestart: restart = 1, maxRelocate: relocate = 1 } = resource ?? {}
-  const node = entries.find((entry) => entry.sid === sid)?.node
-  if (guest && node && guest.node !== node) return reason('wrong-node', { node, real: guest.node })
-  return failed.length > relocate
-    ? reason('gave-up', { nodes: failed.join(', '), restart, relocate })
-    : reason('error', { nodes: failed.join(', ') })
+  const expectedNode = entries.find((entry) => entry.sid === sid)?.node
+  if (guest && expectedNode && guest.node !== expectedNode) {
+    return reason('wrong-node', { node: expectedNode, real: guest.node })
+  }
+
+  const failedNodes = manager?.services[sid]?.failedNodes ?? []
+  const nodes = failedNodes.join(', ')
+  const { maxRestart = 1, maxRelocate = 1 } = resource ?? {}
+  if (failedNodes.length > maxRelocate) return reason('gave-up', { nodes, restart: maxRestart, relocate: maxRelocate })
+
+  return reason('error', { nodes })
 }
 
-function explainStart(facts: WhyFacts, node: string, isRunning: boolean): Reason {
-  const { sid, manager } = facts
-  const failed = manager?.services[sid]?.failedNodes ?? []
-  if (failed.length > 0 && !isRunning) return reason('failed-starts', { nodes: failed.join(', '), node })
-  const lrm = manager?.lrms[node]?.state
-  const hasNoLock = lrm === 'wait_for_agent_lock' || lrm === 'lost_agent_lock'
-  return reason(hasNoLock ? 'waits-for-lock' : 'starting', { node })
+function explainStart({ sid, guest, manager }: WhyFacts, node: string): Reason {
+  const failedNodes = manager?.services[sid]?.failedNodes ?? []
+  if (failedNodes.length > 0 && guest?.status !== 'running') {
+    return reason('failed-starts', { nodes: failedNodes.join(', '), node })
+  }
+
+  const lrmState = manager?.lrms[node]?.state
+  const isWaitingForLock = lrmState === 'wait_for_agent_lock' || lrmState === 'lost_agent_lock'
+  return reason(isWaitingForLock ? 'waits-for-lock' : 'starting', { node })
 }
 
-const reasonOfBlocker: Record<StartBlocker['code'], Reason['code']> = {
+const reasonByBlocker: Record<StartBlocker['code'], Reason['code']> = {
   'ha-template': 'is-template',
   'ha-local-disk': 'storage-lacking',
   'ha-cdrom': 'storage-lacking',
@@ -137,16 +175,30 @@ const reasonOfBlocker: Record<StartBlocker['code'], Reason['code']> = {
   'ha-start-unknown': 'start-unknown',
 }
 
-/** An ignored rule, a storage or device that is missing on other nodes, a lock, a failed task. */
-function additionalReasons(facts: WhyFacts, decisive: readonly Reason[]): Reason[] {
+function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly Reason[]): Reason[] {
+  if (mainReasons.some(({ code }) => code === 'no-guest' || code === 'no-quorum')) return []
+
   const { sid, guest, ignored, startBlockers = [], lastFailed } = facts
-  if (decisive.some(({ code }) => code === 'no-guest' || code === 'no-quorum')) return []
-  const rules = ignored
-    .filter(({ sids }) => sids.includes(sid))
-    .map(({ rule, raw }) => ({ ...reason('rule-ignored', { rule }), raw }))
-  const storages = entryOf(facts) ? startBlockers.map(({ code, values }) => reason(reasonOfBlocker[code], values)) : []
-  const lock = guest?.lock === undefined ? [] : [reason('locked', { lock: guest.lock })]
-  if (!lastFailed) return [...rules, ...storages, ...lock]
-  const { type, node, cause = '', raw } = lastFailed
-  return [...rules, ...storages, ...lock, { ...reason('last-failure', { type, node, cause }), raw }]
+  const reasons: Reason[] = []
+
+  for (const { rule, sids, raw } of ignored) {
+    if (sids.includes(sid)) reasons.push({ code: 'rule-ignored', values: { rule }, raw })
+  }
+
+  if (findHaEntry(facts)) {
+    for (const { code, values } of startBlockers) reasons.push(reason(reasonByBlocker[code], values))
+  }
+
+  if (guest?.lock !== undefined) reasons.push(reason('locked', { lock: guest.lock }))
+
+  if (lastFailed) {
+    const { type, node, cause = '', raw } = lastFailed
+    reasons.push({ code: 'last-failure', values: { type, node, cause }, raw })
+  }
+
+  return reasons
+}
+
+function isOffline({ nodes }: WhyFacts, nodeName: string): boolean {
+  return nodes.some(({ name, online }) => name === nodeName && !online)
 }
