@@ -9,7 +9,7 @@ import { reads } from '../../src/core/needs.ts'
 import clusterCreate from '../../workers/cluster/cluster-create.ts'
 
 /** The limit of Proxmox VE for cluster names. */
-const longestName = 15
+const maxNameLength = 15
 
 /** Creates a cluster on the host that the endpoints in quorum.yaml lead to. */
 export default defineCommand({
@@ -97,31 +97,34 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, say, signal }) {
     const { name, link0, link1 } = args
     const status = await proxmox.clusterStatus({ signal })
-    const local = status.members.find((member) => member.local)
-    const here = local?.name ?? ''
+    const localNode = status.members.find((member) => member.local)
+    const here = localNode?.name ?? ''
     const first = spellNodeName(status.members, args.first ?? here)
-    if (name.length > longestName) {
-      const shorter = name.slice(0, longestName).replace(/-+$/, '')
-      throw new Refused('long-name', { name, first, shorter, most: longestName, length: name.length })
+
+    if (name.length > maxNameLength) {
+      const shorter = name.slice(0, maxNameLength).replace(/-+$/, '')
+      throw new Refused('long-name', { name, first, shorter, most: maxNameLength, length: name.length })
     }
     if (status.cluster) throw new Refused('own-cluster', { node: here, cluster: status.cluster.name })
     if (first !== here) throw new Refused('other-first', { cluster, here, first, name })
+
     const addresses = await proxmox.addresses(first, { signal })
     refuseForeignLinks({ name: first, addresses }, { link0, link1 })
 
-    const links = completeLinks(args, { name: first, ip: local?.ip })
+    const links = completeLinks(args, { name: first, ip: localNode?.ip })
     const warnings = [say('restarts', { first }), say('forever')]
     if (listLinks(links).length < 2) warnings.push(say('one', { link: link1 === undefined ? 'link1' : 'link0' }))
+
     return run(clusterCreate.job({ name, first, link0, link1 }), {
       title: say('title', { name, first }),
       node: first,
-      shows: [{ name: say('links'), value: describeLinks(links) || `link0: ${local?.ip ?? say('own')}` }],
+      shows: [{ name: say('links'), value: describeLinks(links) || `link0: ${localNode?.ip ?? say('own')}` }],
       warnings,
       explain: {
         shell: [`pvecm create ${name}${linkOptions(links)}   # ${first}`],
         clicks: [say('clickMenu'), say('clickFill', { name })],
       },
-      state: { here, ownAddress: local?.ip },
+      state: { here, ownAddress: localNode?.ip },
     })
   },
 })

@@ -1,7 +1,12 @@
 import { z } from 'zod'
 import { inspectNewHost } from '../../src/cluster/nodes/membership/inspect-new-host.ts'
 import { formatAddress, isNodeName } from '../../src/cluster/nodes/membership/join-address.ts'
-import { type Membership, readMembership, readTargetCluster } from '../../src/cluster/nodes/membership/join-facts.ts'
+import {
+  isMember,
+  type Membership,
+  readMembership,
+  readTargetCluster,
+} from '../../src/cluster/nodes/membership/join-facts.ts'
 import {
   chooseLinks,
   nameLinks,
@@ -12,7 +17,7 @@ import {
 import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/cluster/nodes/membership/links.ts'
 import type { NodeFacts } from '../../src/cluster/nodes/node-check.ts'
 import { arg } from '../../src/core/args.ts'
-import { answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
+import { answer, type CommandWords, defineCommand, type Plan, type PlanContext, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -21,6 +26,18 @@ import type { JoinInfo } from '../../src/proxmox/replies/cluster.ts'
 import clusterJoin from '../../workers/cluster/cluster-join.ts'
 import clusterJoinAddress from '../../workers/cluster/cluster-join-address.ts'
 
+const argsSchema = z.object({
+  host: arg.text({ longest: 255 }),
+  ...forEachLink(() => arg.text().optional()),
+  lose: arg.boolean().prefault('no'),
+  fingerprint: arg.text({ longest: 95 }).optional(),
+})
+
+type Context = PlanContext<z.output<typeof argsSchema>, Required<CommandWords>>
+
+/** An address for each corosync link, as far as it is known. */
+type LinkAddresses = readonly (string | undefined)[]
+
 /** Joins a host to the cluster, by its address or its name in quorum.yaml, or completes a join that ended with an error. */
 export default defineCommand({
   aliases: { es: ['unir'] },
@@ -28,12 +45,7 @@ export default defineCommand({
   risk: 'endangers',
   needs: [reads.cluster, reads.nodes],
   workers: [clusterJoin, clusterJoinAddress],
-  args: z.object({
-    host: arg.text({ longest: 255 }),
-    ...forEachLink(() => arg.text().optional()),
-    lose: arg.boolean().prefault('no'),
-    fingerprint: arg.text({ longest: 95 }).optional(),
-  }),
+  args: argsSchema,
   positionals: ['host'],
   mainArguments: ['fingerprint', 'lose'],
   text: {
@@ -141,134 +153,159 @@ export default defineCommand({
     { say: 'cluster join https://10.0.0.4:8006/api2', refuses: 'join-bad-address' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster: clusterName, say, services, asker, signal } = context
-    const { fingerprint, ...options } = args
+    const { args, services } = context
     const host = spellNodeName(services.hosts, args.host)
-    const known = services.hosts.find(({ name }) => name === host)
-    const given = linkNames.map((name) => args[name])
-    if (!known && !isNodeName(host)) return planByAddress()
 
-    const o = { signal, avoid: [host] }
-    const membership = await readMembership(proxmox, host, o)
-    if (membership?.online && membership.votes > 0) {
-      if ((await proxmox.nodeWithoutCertificate(o)) === host) return repair(membership)
-      return answer({ title: say('there', { host, cluster: membership.cluster }), state: 'ok' })
-    }
-    if (!known) {
-      const hosts = services.hosts.map(({ name }) => name).join(', ') || services.words[asker.language].say.none
-      throw new Refused('unknown-host', { given: host, hosts })
-    }
-    if (fingerprint !== undefined) throw new Refused('fingerprint-of-listed-host', { host })
-
-    const [target, info] = await Promise.all([readTargetCluster(proxmox, o), proxmox.joinInfo(undefined, o)])
-    refuseUnfitCluster(target)
-    refuseUnfitLinks(host, target, given)
-    const isListed = target.members.includes(host)
-    const measured = isListed ? undefined : await services.measureHosts(clusterName, [host], signal)
-
-    const plan = describeJoin(host, target, info, planAddresses(host, target, given, measured))
-    return run(clusterJoin.job({ ...options, host }), {
-      ...plan,
-      shows: [{ name: say('endpoint'), value: known.endpoint }, ...plan.shows],
-      warnings: [say('looks', { host, member: target.member }), ...plan.warnings],
-    })
-
-    /** The address and the fingerprint are in the payload, so the agreement holds only for this certificate. */
-    async function planByAddress(): Promise<Plan> {
-      const { newHost, target, info } = await inspectNewHost(context, { address: args.host, fingerprint, links: given })
-      const address = formatAddress(newHost.endpoint)
-
-      const plan = describeJoin(address, target, info, planAddresses(address, target, given, undefined))
-      const values = { host: address, member: target.member }
-      return run(clusterJoinAddress.job({ ...options, ...newHost }), {
-        ...plan,
-        approval: 'access',
-        // The member's own fingerprint is left out, so that nobody compares the wrong one.
-        shows: [
-          { name: say('hostFingerprint', values), value: newHost.fingerprint },
-          ...plan.shows.filter(({ name }) => name !== say('fingerprint', values)),
-        ],
-        warnings: [say('compare', values), say('receives', values), ...plan.warnings],
-      })
-    }
-
-    /** @param addresses of the host on each link, where they are known */
-    function describeJoin(
-      host: string,
-      target: TargetCluster,
-      info: JoinInfo | undefined,
-      addresses: readonly (string | undefined)[],
-    ) {
-      const { name: cluster, member, members } = target
-      const entry = info?.members.find(({ name }) => name === member)
-      const shownLinks = target.links.map(
-        ({ address, cidr }, i) => addresses[i] ?? say('inNetwork', { range: cidr ?? address }),
-      )
-      const placeholders = addresses.map((address) => address ?? 'ADDRESS')
-      const flags = linkOptions(nameLinks(target, placeholders))
-
-      const warnings: string[] = []
-      if (!args.lose) warnings.push(say('loses', { host }))
-      if (members.length === 1) warnings.push(say('readOnly', { host }))
-
-      return {
-        title: say('title', { host, cluster }),
-        node: member,
-        shows: [
-          { name: say('member'), value: `${member} (${entry?.address ?? entry?.links[0] ?? ''})` },
-          { name: say('fingerprint', { member }), value: entry?.fingerprint ?? '' },
-          { name: say('links'), value: describeLinks(nameLinks(target, shownLinks)) },
-          { name: say('nodes'), value: `${members.length} → ${members.length + 1}` },
-        ],
-        warnings,
-        explain: {
-          shell: [
-            `pvecm add ${entry?.address ?? member}${flags} --fingerprint ${entry?.fingerprint ?? ''}   # ${host}`,
-          ],
-          clicks: [say('clickInfo', { member }), say('clickJoin', { host })],
-        },
-        // Not the members: several hosts can be ordered to join, one after the other.
-        state: { cluster },
-      }
-    }
-
-    /** The host already has a vote but no certificate: the job only creates the certificate. */
-    function repair({ cluster, by }: Membership) {
-      // The restart needs root's password and the address from quorum.yaml.
-      if (!known) throw new Refused('join-without-certificate', { host, cluster })
-      return run(clusterJoin.job({ host, lose: false }), {
-        title: say('repair', { host, cluster }),
-        node: by,
-        shows: [],
-        warnings: [say('noCertificate', { host })],
-        explain: {
-          shell: [`pvecm updatecerts && systemctl restart pveproxy pvedaemon   # ${host}`],
-          clicks: [say('clickRestart', { host })],
-        },
-      })
-    }
+    const isConfigured = services.hosts.some(({ name }) => name === host)
+    return isConfigured || isNodeName(host) ? planJoinByName(context, host) : planJoinByAddress(context)
   },
 })
 
+async function planJoinByName(context: Context, host: string): Promise<Plan> {
+  const { args, proxmox, cluster, say, services, asker, signal } = context
+  const { fingerprint, ...joinOptions } = args
+  const viaOtherNodes = { signal, avoid: [host] }
+
+  const membership = await readMembership(proxmox, host, viaOtherNodes)
+  if (isMember(membership)) {
+    const lacksCertificate = (await proxmox.nodeWithoutCertificate(viaOtherNodes)) === host
+    if (lacksCertificate) return planRepair(context, host, membership)
+    return answer({ title: say('there', { host, cluster: membership.cluster }), state: 'ok' })
+  }
+
+  const configuredHost = services.hosts.find(({ name }) => name === host)
+  if (!configuredHost) {
+    const hosts = services.hosts.map(({ name }) => name).join(', ') || services.words[asker.language].say.none
+    throw new Refused('unknown-host', { given: host, hosts })
+  }
+  if (fingerprint !== undefined) throw new Refused('fingerprint-of-listed-host', { host })
+
+  const [target, info] = await Promise.all([
+    readTargetCluster(proxmox, viaOtherNodes),
+    proxmox.joinInfo(undefined, viaOtherNodes),
+  ])
+  const typedLinks = linkNames.map((name) => args[name])
+  refuseUnfitCluster(target)
+  refuseUnfitLinks(host, target, typedLinks)
+
+  const isInCorosync = target.members.includes(host)
+  const measurements = isInCorosync ? undefined : await services.measureHosts(cluster, [host], signal)
+  const addresses = planAddresses(host, target, typedLinks, measurements)
+
+  const plan = describeJoin(context, { host, target, info, addresses })
+  return run(clusterJoin.job({ ...joinOptions, host }), {
+    ...plan,
+    shows: [{ name: say('endpoint'), value: configuredHost.endpoint }, ...plan.shows],
+    warnings: [say('looks', { host, member: target.member }), ...plan.warnings],
+  })
+}
+
+/** The address and the fingerprint are in the payload, so the agreement holds only for this certificate. */
+async function planJoinByAddress(context: Context): Promise<Plan> {
+  const { args, say } = context
+  const { fingerprint, ...joinOptions } = args
+  const typedLinks = linkNames.map((name) => args[name])
+
+  const { newHost, target, info } = await inspectNewHost(context, {
+    address: args.host,
+    fingerprint,
+    links: typedLinks,
+  })
+  const host = formatAddress(newHost.endpoint)
+  const addresses = planAddresses(host, target, typedLinks)
+
+  const plan = describeJoin(context, { host, target, info, addresses })
+  const values = { host, member: target.member }
+  // The member's own fingerprint is left out, so that nobody compares the wrong one.
+  const otherFields = plan.shows.filter(({ name }) => name !== say('fingerprint', values))
+
+  return run(clusterJoinAddress.job({ ...joinOptions, ...newHost }), {
+    ...plan,
+    approval: 'access',
+    shows: [{ name: say('hostFingerprint', values), value: newHost.fingerprint }, ...otherFields],
+    warnings: [say('compare', values), say('receives', values), ...plan.warnings],
+  })
+}
+
+/** The host already has a vote but no certificate, so the job only creates the certificate. */
+function planRepair({ say, services }: Context, host: string, { cluster, by: member }: Membership): Plan {
+  // The restart needs root's password and the address from quorum.yaml.
+  const isConfigured = services.hosts.some(({ name }) => name === host)
+  if (!isConfigured) throw new Refused('join-without-certificate', { host, cluster })
+
+  return run(clusterJoin.job({ host, lose: false }), {
+    title: say('repair', { host, cluster }),
+    node: member,
+    shows: [],
+    warnings: [say('noCertificate', { host })],
+    explain: {
+      shell: [`pvecm updatecerts && systemctl restart pveproxy pvedaemon   # ${host}`],
+      clicks: [say('clickRestart', { host })],
+    },
+  })
+}
+
+interface Join {
+  host: string
+  target: TargetCluster
+  info: JoinInfo | undefined
+  addresses: LinkAddresses
+}
+
+function describeJoin({ args, say }: Context, { host, target, info, addresses }: Join) {
+  const { name: cluster, member, members } = target
+  const memberInfo = info?.members.find(({ name }) => name === member)
+  const fingerprint = memberInfo?.fingerprint ?? ''
+
+  const shownLinks = target.links.map(
+    ({ address, cidr }, index) => addresses[index] ?? say('inNetwork', { range: cidr ?? address }),
+  )
+  const shellAddresses = addresses.map((address) => address ?? 'ADDRESS')
+  const linkFlags = linkOptions(nameLinks(target, shellAddresses))
+
+  const warnings: string[] = []
+  if (!args.lose) warnings.push(say('loses', { host }))
+  if (members.length === 1) warnings.push(say('readOnly', { host }))
+
+  return {
+    title: say('title', { host, cluster }),
+    node: member,
+    shows: [
+      { name: say('member'), value: `${member} (${memberInfo?.address ?? memberInfo?.links[0] ?? ''})` },
+      { name: say('fingerprint', { member }), value: fingerprint },
+      { name: say('links'), value: describeLinks(nameLinks(target, shownLinks)) },
+      { name: say('nodes'), value: `${members.length} → ${members.length + 1}` },
+    ],
+    warnings,
+    explain: {
+      shell: [`pvecm add ${memberInfo?.address ?? member}${linkFlags} --fingerprint ${fingerprint}   # ${host}`],
+      clicks: [say('clickInfo', { member }), say('clickJoin', { host })],
+    },
+    // A confirmation must not depend on the members, because several hosts can be queued to join one after the other.
+    state: { cluster },
+  }
+}
+
 /**
- * The host's address for each link of the cluster. Without a root worker that has its password, only the given ones are
- * known, and the job chooses the others.
+ * Chooses the host's address for each link of the cluster. Without a root worker that has its password, only the typed ones
+ * are known, and the job chooses the others.
  * @throws Refused if the root worker does not trust the host, or as `chooseLinks`
  */
 function planAddresses(
   host: string,
   target: TargetCluster,
-  given: readonly (string | undefined)[],
-  measured: HostMeasurements | undefined,
-): (string | undefined)[] {
-  const facts = (measured?.hosts as readonly NodeFacts[] | undefined)?.find(({ name }) => name === host)
+  typedLinks: LinkAddresses,
+  measurements?: HostMeasurements,
+): LinkAddresses {
+  const measuredHosts = measurements?.hosts as readonly NodeFacts[] | undefined
+  const facts = measuredHosts?.find(({ name }) => name === host)
   if (facts?.standalone === 'other-certificate') throw new Refused('root-untrusted', { node: host })
 
   // The measurement has no IPv6 addresses, and no names.
   const isIpv4 = (address: string | undefined): boolean => address === undefined || /^[\d.]+$/.test(address)
-  const isComparable = given.every(isIpv4) && target.links.every(({ address }) => isIpv4(address))
-  if (!facts?.interfaces || !isComparable) return target.links.map(({ number }, index) => given[number ?? index])
+  const isComparable = typedLinks.every(isIpv4) && target.links.every(({ address }) => isIpv4(address))
+  if (!facts?.interfaces || !isComparable) return target.links.map(({ number }, index) => typedLinks[number ?? index])
 
   const addresses = facts.interfaces.flatMap(({ cidr }) => (cidr ? [{ address: cidr.replace(/\/.*/, ''), cidr }] : []))
-  return chooseLinks({ name: host, addresses }, target, given)
+  return chooseLinks({ name: host, addresses }, target, typedLinks)
 }

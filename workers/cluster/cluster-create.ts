@@ -4,6 +4,7 @@ import { completeLinks } from '../../src/cluster/nodes/membership/links.ts'
 import { logInAsRoot, readFailure, readRootPassword } from '../../src/cluster/nodes/root-login.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { membershipChanges, membershipWithinMs } from '../../src/core/expected.ts'
+import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Corosync and pmxcfs restart; until then the API refuses tokens. */
@@ -72,22 +73,15 @@ export default defineWorker({
   },
   async run({ payload, proxmox, root, words, job, step, effect, secret, until, say, expectChanges }) {
     const { name, first, link0, link1 } = payload
-    const looked = await step('look', async () => {
-      const { cluster, members } = await proxmox.clusterStatus()
-      const local = members.find((member) => member.local)
-      const here = local?.name ?? ''
-      if (here !== first) throw new Refused('join-other-host', { host: first, now: here })
-      if (cluster && cluster.name !== name) throw new Refused('own-cluster', { node: first, cluster: cluster.name })
-      const [addresses, hosts] = await Promise.all([proxmox.addresses(first), proxmox.hostsFile(first)])
-      refuseForeignLinks({ name: first, addresses }, { link0, link1 })
-      const elsewhere = wrongHostsEntry({ name: first, hosts, addresses })
-      if (elsewhere !== undefined) throw new Refused('join-hosts-file', { host: first, address: elsewhere })
-      return { links: completeLinks(payload, { name: first, ip: local?.ip }) }
-    })
+
+    const hostCheck = await step('look', () => checkHost(proxmox, payload))
     // Earlier releases stored `true` as the result of this step.
-    const links = looked.links ?? { link0, link1 }
-    const place = { host: first, cluster: job.cluster }
-    const host = await logInAsRoot(root, place, await readRootPassword({ root, words, secret }, 'password', place))
+    const links = hostCheck.links ?? { link0, link1 }
+
+    const login = { host: first, cluster: job.cluster }
+    const password = await readRootPassword({ root, words, secret }, 'password', login)
+    const host = await logInAsRoot(root, login, password)
+
     try {
       await expectChanges(membershipChanges(first), { forMs: membershipWithinMs })
       const upid = await effect('create', {
@@ -97,17 +91,20 @@ export default defineWorker({
         isOurs: async ({ id }) => id === name,
         send: () => host.createCluster({ clustername: name, ...links }),
       })
+
+      const checkQuorum = async () => {
+        const status = await proxmox.clusterStatus().catch(() => undefined)
+        if (status?.cluster?.quorate && status.cluster.name === name) return true
+
+        const failure = await readFailure(host, upid)
+        if (failure !== undefined) throw new Refused('create-failed', { name, first }, { raw: failure })
+        return undefined
+      }
+
       return await step('quorum', async () => {
-        const hasQuorum = async () => {
-          const status = await proxmox.clusterStatus().catch(() => undefined)
-          if (status?.cluster?.quorate && status.cluster.name === name) return true
-          const raw = await readFailure(host, upid)
-          if (raw !== undefined) throw new Refused('create-failed', { name, first }, { raw })
-          return undefined
-        }
-        if (!(await until(hasQuorum, { everyMs: 1000, withinMs: quorumWithinMs }))) {
-          throw new Refused('create-no-quorum', { name, first, seconds: quorumWithinMs / 1000 })
-        }
+        const isQuorate = await until(checkQuorum, { everyMs: 1000, withinMs: quorumWithinMs })
+        if (!isQuorate) throw new Refused('create-no-quorum', { name, first, seconds: quorumWithinMs / 1000 })
+
         return { values: { name, first }, warnings: payload.more ? [] : [say('alone')] }
       })
     } finally {
@@ -119,3 +116,28 @@ export default defineWorker({
     return cluster ? [say('stands', { first, name: cluster.name })] : []
   },
 })
+
+/**
+ * Returns the corosync links that the cluster is created with.
+ * @throws Refused if another host answers, if it is in another cluster, or if its addresses do not fit
+ */
+async function checkHost(
+  proxmox: ProxmoxPort,
+  payload: { name: string; first: string; link0?: string | undefined; link1?: string | undefined },
+) {
+  const { name, first, link0, link1 } = payload
+
+  const { cluster, members } = await proxmox.clusterStatus()
+  const localNode = members.find((member) => member.local)
+  const localName = localNode?.name ?? ''
+  if (localName !== first) throw new Refused('join-other-host', { host: first, now: localName })
+  if (cluster && cluster.name !== name) throw new Refused('own-cluster', { node: first, cluster: cluster.name })
+
+  const [addresses, hosts] = await Promise.all([proxmox.addresses(first), proxmox.hostsFile(first)])
+  refuseForeignLinks({ name: first, addresses }, { link0, link1 })
+
+  const wrongAddress = wrongHostsEntry({ name: first, hosts, addresses })
+  if (wrongAddress !== undefined) throw new Refused('join-hosts-file', { host: first, address: wrongAddress })
+
+  return { links: completeLinks(payload, { name: first, ip: localNode?.ip }) }
+}

@@ -1,9 +1,8 @@
 import { z } from 'zod'
-import { readMembership, readTargetCluster } from '../../src/cluster/nodes/membership/join-facts.ts'
+import { isMember, readMembership, readTargetCluster } from '../../src/cluster/nodes/membership/join-facts.ts'
 import {
   completeWithinMs,
   createCertificate,
-  isMember,
   waitForVote,
   waitUntilComplete,
 } from '../../src/cluster/nodes/membership/joined-node.ts'
@@ -87,33 +86,48 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, shows, say } = context
+    const { payload, proxmox, root, job, step, shows, say } = context
     const { host } = payload
-    const first = await step('cluster', async () => {
+
+    // The result of this step is stored. It has the facts of the cluster, as `look`, only if the host still has to join.
+    const {
+      name: cluster,
+      member,
+      look: target,
+    } = await step('cluster', async () => {
       const membership = await readMembership(proxmox, host)
       if (isMember(membership)) return { name: membership.cluster, member: membership.by }
-      const look = await readTargetCluster(proxmox, { avoid: [host] })
-      return { name: look.name, member: look.member, look }
+
+      const facts = await readTargetCluster(proxmox, { avoid: [host] })
+      return { name: facts.name, member: facts.member, look: facts }
     })
-    const names = { host, cluster: first.name, member: first.member, job: context.job.id }
-    const task = first.look && (await startJoin(context, first.look, names))
+    const wasMember = !target
+    const names = { host, cluster, member, job: job.id }
+    const task = wasMember ? undefined : await startJoin(context, target, names)
+
     try {
       const membership = await step('vote', () => waitForVote(context, names, task))
-      const found = await step('complete', () => waitUntilComplete(context, first.look ? completeWithinMs : 0))
-      const node = found.answers ? found : await createCertificate(context, names, { task, failure: found.failure })
+
+      const afterJoin = await step('complete', () => waitUntilComplete(context, wasMember ? 0 : completeWithinMs))
+      const { failure } = afterJoin
+      const needsCertificate = !afterJoin.answers
+      const node = needsCertificate ? await createCertificate(context, names, { task, failure }) : afterJoin
+
       // Without this, the new node could not stand in for the others until the next minute.
       await proxmox.learnNodes().catch(() => {})
       await shows([{ name: say('fingerprint', { node: host }), value: node.fingerprint ?? '' }])
-      const warnings = [
-        ...(membership.nodes === 2 && !payload.more ? [say('two')] : []),
-        ...(found.answers ? [] : [say('wasRepaired', { host })]),
-        ...(found.answers && found.failure ? [say('taskFailed', { host, failure: found.failure })] : []),
-        ...(first.look || !found.answers ? [] : [say('wasThere')]),
-        ...(node.shown ? [] : [say('unproven', { host })]),
-        ...(context.root.isPinned({ host, cluster: context.job.cluster })
-          ? [say('pin', { host, by: membership.by })]
-          : []),
-      ]
+
+      const warnings: string[] = []
+      if (membership.nodes === 2 && !payload.more) warnings.push(say('two'))
+      if (needsCertificate) {
+        warnings.push(say('wasRepaired', { host }))
+      } else {
+        if (failure) warnings.push(say('taskFailed', { host, failure }))
+        if (wasMember) warnings.push(say('wasThere'))
+      }
+      if (!node.shown) warnings.push(say('unproven', { host }))
+      if (root.isPinned({ host, cluster: job.cluster })) warnings.push(say('pin', { host, by: membership.by }))
+
       return { values: { host, cluster: membership.cluster, by: membership.by }, warnings }
     } finally {
       await task?.client.close()
@@ -122,6 +136,8 @@ export default defineWorker({
   async leftovers({ payload: { host }, proxmox, say }) {
     const membership = await readMembership(proxmox, host)
     if (!membership?.listed) return []
-    return [say('listed', { host, cluster: membership.cluster, state: say(membership.online ? 'on' : 'off') })]
+
+    const state = say(membership.online ? 'on' : 'off')
+    return [say('listed', { host, cluster: membership.cluster, state })]
   },
 })

@@ -28,8 +28,8 @@ interface Request {
 }
 
 /**
- * What the plan of a join can know about a host that was named in the chat. This is the only place where a typed address makes
- * Quorum connect before anybody has agreed, and it does so last, when nothing else refuses the join.
+ * Finds out what the plan of a join can know about a host that was named in the chat. This is the only place where a typed
+ * address makes Quorum connect before anybody has agreed, and it does so last, when nothing else refuses the join.
  * @throws Refused
  */
 export async function inspectNewHost(
@@ -48,18 +48,19 @@ export async function inspectNewHost(
   ])
   const members = info?.members ?? []
   const ip = ipOf(endpoint)
-  const atAddress = members.find((member) => member.address === ip || member.links.includes(ip))
-  if (atAddress) await refuseMember(context, { address, node: atAddress.name, cluster: target.name })
+  const memberAtAddress = members.find((member) => member.address === ip || member.links.includes(ip))
+  if (memberAtAddress) await refuseMember(context, { address, node: memberAtAddress.name, cluster: target.name })
   refuseUnfitCluster(target)
   refuseUnfitLinks(address, target, request.links)
 
   const certificate = await readHostCertificate(endpoint)
-  const withCertificate = members.find(({ fingerprint }) => fingerprint === certificate.fingerprint)
-  if (withCertificate) await refuseMember(context, { address, node: withCertificate.name, cluster: target.name })
+  const memberWithCertificate = members.find(({ fingerprint }) => fingerprint === certificate.fingerprint)
+  if (memberWithCertificate)
+    await refuseMember(context, { address, node: memberWithCertificate.name, cluster: target.name })
   refuseUnfitCertificate(endpoint, certificate, request.fingerprint)
 
-  const elsewhere = context.services.hosts.filter((host) => ![origin, endpoint].includes(endpointOrigin(host.endpoint)))
-  const reservedNames = elsewhere.map(({ name }) => name)
+  const isThisHost = (host: { endpoint: string }) => [origin, endpoint].includes(endpointOrigin(host.endpoint))
+  const reservedNames = context.services.hosts.filter((host) => !isThisHost(host)).map(({ name }) => name)
   return { newHost: { endpoint, fingerprint: certificate.fingerprint, reservedNames }, target, info }
 }
 

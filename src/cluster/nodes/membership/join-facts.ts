@@ -6,6 +6,7 @@ import { type JoiningHost, maxClockDifferenceSeconds, type TargetCluster } from 
 
 interface Options {
   signal?: AbortSignal
+  /** Nodes that the request must not be sent to. */
   avoid?: readonly string[]
 }
 
@@ -24,91 +25,112 @@ export interface Membership {
   votes: number
 }
 
+export function isMember(membership: Membership | undefined): membership is Membership {
+  return membership?.online === true && membership.votes > 0
+}
+
 /**
- * Asks another member, since a disconnected node reports outdated facts about itself. Undefined when no other member
- * answers.
+ * Asks another member about a host, since a disconnected node reports outdated facts about itself. There is no result if no
+ * other member answers.
  */
 export async function readMembership(
   proxmox: Pick<ProxmoxPort, 'clusterStatus' | 'votes'>,
   host: string,
-  o: Options = {},
+  options: Options = {},
 ): Promise<Membership | undefined> {
-  const [{ cluster, members }, votes] = await Promise.all([
-    proxmox.clusterStatus({ ...o, avoid: [host] }),
-    proxmox.votes({ ...o, avoid: [host] }),
+  const viaOtherNodes = { ...options, avoid: [host] }
+  const [{ cluster, members }, corosyncNodes] = await Promise.all([
+    proxmox.clusterStatus(viaOtherNodes),
+    proxmox.votes(viaOtherNodes),
   ])
-  const by = members.find(({ local }) => local)?.name
-  if (!cluster || by === undefined || by === host) return undefined
+
+  const answeringNode = members.find(({ local }) => local)?.name
+  if (!cluster || answeringNode === undefined || answeringNode === host) return undefined
+
+  const corosyncEntry = corosyncNodes.find(({ name }) => name === host)
   return {
-    by,
+    by: answeringNode,
     cluster: cluster.name,
     quorate: cluster.quorate,
     nodes: cluster.nodes,
-    listed: votes.some(({ name }) => name === host),
+    listed: corosyncEntry !== undefined,
     online: members.some(({ name, online }) => name === host && online),
-    votes: votes.find(({ name }) => name === host)?.votes ?? 0,
+    votes: corosyncEntry?.votes ?? 0,
   }
 }
 
-/** Facts about the cluster that a host joins. Throws `Refused` for a host without a cluster. */
-export async function readTargetCluster(proxmox: ProxmoxPort, o: Options = {}): Promise<TargetCluster> {
-  const status = await proxmox.clusterStatus(o)
+/**
+ * Reads the facts of the cluster that a host joins.
+ * @throws Refused `no-own-cluster` if the node that answers is in no cluster
+ */
+export async function readTargetCluster(proxmox: ProxmoxPort, options: Options = {}): Promise<TargetCluster> {
+  const status = await proxmox.clusterStatus(options)
   const member = status.members.find(({ local }) => local)?.name ?? ''
-  const info = await proxmox.joinInfo(member || undefined, o)
+  const info = await proxmox.joinInfo(member || undefined, options)
   if (!status.cluster || !info) throw new Refused('no-own-cluster', { node: member })
+
   const [{ addresses, ...facts }, voters] = await Promise.all([
-    readHost(proxmox, member, o),
-    readVotersOf(status, proxmox, o),
+    readHost(proxmox, member, options),
+    readVotersOf(status, proxmox, options),
   ])
+
   const { present, needed, expected } = quorumOf(voters)
   const hasMajorityAfterJoin = 2 * (present + 1) > expected + 1
-  const own = info.members.find(({ name }) => name === member)
+
+  const memberInfo = info.members.find(({ name }) => name === member)
+  const memberLinks = (memberInfo?.links ?? []).map((address, index) => ({
+    ...addresses.find((candidate) => candidate.address === address),
+    address,
+    number: memberInfo?.linkNumbers[index] ?? index,
+  }))
+
   return {
     ...facts,
     name: info.name,
     member,
     quorate: status.cluster.quorate,
-    links: (own?.links ?? []).map((address, index) => ({
-      ...addresses.find((one) => one.address === address),
-      address,
-      number: own?.linkNumbers[index] ?? index,
-    })),
+    links: memberLinks,
     usedAddresses: info.members.flatMap(({ name, links }) => links.map((address) => ({ node: name, address }))),
     needsLoweredVotes: present < needed && !hasMajorityAfterJoin,
     members: info.members.map(({ name }) => name),
   }
 }
 
-/** Facts about a host that may join. */
+/** Reads the facts of a host that may join. */
 export async function readJoiningHost(host: ProxmoxPort): Promise<JoiningHost> {
   const { cluster, members } = await host.clusterStatus()
   const name = members.find(({ local }) => local)?.name ?? members[0]?.name ?? ''
   const [facts, { guests }, hosts] = await Promise.all([readHost(host, name), host.resources(), host.hostsFile(name)])
-  return { ...facts, name, ...(cluster ? { cluster: cluster.name } : {}), guests: guests.length, hosts }
+
+  const joiningHost: JoiningHost = { ...facts, name, guests: guests.length, hosts }
+  if (cluster) joiningHost.cluster = cluster.name
+  return joiningHost
 }
 
-async function readHost(proxmox: ProxmoxPort, node: string, o: Options = {}) {
+async function readHost(proxmox: ProxmoxPort, node: string, options: Options = {}) {
   const [version, addresses, users, storages] = await Promise.all([
-    proxmox.nodeVersion(node, o),
-    proxmox.addresses(node, o),
-    proxmox.users(o),
-    proxmox.storageConfig(o),
+    proxmox.nodeVersion(node, options),
+    proxmox.addresses(node, options),
+    proxmox.users(options),
+    proxmox.storageConfig(options),
   ])
   return { version, addresses, users, storages: storages.map(({ storage }) => storage) }
 }
 
 /**
  * Compares the clocks of the host and a member. The member is read before and after the host, so that slow answers do
- * not count as a difference. Throws `Refused`.
+ * not count as a difference.
+ * @throws Refused `join-clock`
  */
 export async function refuseOtherClock(
   host: { name: string; proxmox: Pick<ProxmoxPort, 'nodeTime'> },
   member: { name: string; proxmox: Pick<ProxmoxPort, 'nodeTime'> },
 ): Promise<void> {
-  const before = await member.proxmox.nodeTime(member.name)
-  const there = await host.proxmox.nodeTime(host.name)
-  const after = await member.proxmox.nodeTime(member.name)
-  const seconds = Math.max(before - there, there - after, 0)
+  const memberTimeBefore = await member.proxmox.nodeTime(member.name)
+  const hostTime = await host.proxmox.nodeTime(host.name)
+  const memberTimeAfter = await member.proxmox.nodeTime(member.name)
+
+  const seconds = Math.max(memberTimeBefore - hostTime, hostTime - memberTimeAfter, 0)
   if (seconds > maxClockDifferenceSeconds) {
     throw new Refused('join-clock', { host: host.name, seconds, most: maxClockDifferenceSeconds })
   }

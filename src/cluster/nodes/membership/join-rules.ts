@@ -1,3 +1,4 @@
+// Decides whether a host can join a cluster, and with which addresses. A link is one of corosync's networks between the nodes.
 import { Refused } from '../../../core/errors.ts'
 import type { Values } from '../../../core/language.ts'
 import { isInNetwork } from '../network/ipv4.ts'
@@ -38,23 +39,25 @@ export interface TargetCluster {
 /** With a larger difference Proxmox refuses tickets and corosync becomes unstable. */
 export const maxClockDifferenceSeconds = 5
 
-/** The address in /etc/hosts for the host's own name, if it is wrong: corosync could not reach the host. */
+/** Finds an address in /etc/hosts that has the host's own name but is not its own. Corosync could not reach the host there. */
 export function wrongHostsEntry(host: Pick<JoiningHost, 'name' | 'hosts' | 'addresses'>): string | undefined {
-  const own = host.addresses.map(({ address }) => address)
+  const hostAddresses = host.addresses.map(({ address }) => address)
+
   for (const line of host.hosts.split('\n')) {
     const [address, ...names] = line.replace(/#.*/, '').trim().split(/\s+/)
-    const isItself = names.some((name) => name === host.name || name.startsWith(`${host.name}.`))
-    if (address && isItself && !own.includes(address)) return address
+    const namesThisHost = names.some((name) => name === host.name || name.startsWith(`${host.name}.`))
+    if (address && namesThisHost && !hostAddresses.includes(address)) return address
   }
   return undefined
 }
 
 /** Refuses a link whose address the host does not have. Proxmox checks this only for a join. */
 export function refuseForeignLinks({ name, addresses }: Pick<JoiningHost, 'name' | 'addresses'>, links: Values): void {
-  const own = addresses.map(({ address }) => address)
+  const hostAddresses = addresses.map(({ address }) => address)
+
   for (const [link, address] of Object.entries(links)) {
-    if (address === undefined || own.includes(String(address))) continue
-    throw new Refused('join-link', { host: name, link, address, addresses: own.join(', ') })
+    if (address === undefined || hostAddresses.includes(String(address))) continue
+    throw new Refused('join-link', { host: name, link, address, addresses: hostAddresses.join(', ') })
   }
 }
 
@@ -64,92 +67,118 @@ export function refuseUnfitCluster({ name, quorate, needsLoweredVotes }: TargetC
   if (needsLoweredVotes) throw new Refused('join-lowered-votes', { cluster: name })
 }
 
-/** Refuses a host that Proxmox would refuse, or that would lose data, before anything is changed. Throws `Refused`. */
+/** @throws Refused if Proxmox would refuse the host, or if the host would lose data and `lose` does not allow that */
 export function refuseUnfitHost(
   host: JoiningHost,
   cluster: TargetCluster,
-  asked: { name: string; lose: boolean },
+  request: { name: string; lose: boolean },
 ): void {
-  const values = { host: asked.name, cluster: cluster.name }
-  if (host.name !== asked.name) throw new Refused('join-other-host', { ...values, now: host.name })
+  const values = { host: request.name, cluster: cluster.name }
+  if (host.name !== request.name) throw new Refused('join-other-host', { ...values, now: host.name })
   if (host.cluster !== undefined) throw new Refused('join-in-cluster', { ...values, other: host.cluster })
   if (cluster.members.includes(host.name)) throw new Refused('join-name-taken', values)
+
   refuseUnfitCluster(cluster)
+
   if (host.guests > 0) throw new Refused('join-guests', { ...values, count: host.guests })
   if (host.version !== cluster.version) {
     throw new Refused('join-version', { ...values, its: host.version, theirs: cluster.version })
   }
-  const elsewhere = wrongHostsEntry(host)
-  if (elsewhere !== undefined) throw new Refused('join-hosts-file', { ...values, address: elsewhere })
-  const lost = lostOnJoin(host, cluster)
-  if (lost.length > 0 && !asked.lose) throw new Refused('join-would-lose', { ...values, lost: lost.join(', ') })
+
+  const wrongAddress = wrongHostsEntry(host)
+  if (wrongAddress !== undefined) throw new Refused('join-hosts-file', { ...values, address: wrongAddress })
+
+  const lostIds = lostOnJoin(host, cluster)
+  if (lostIds.length > 0 && !request.lose) throw new Refused('join-would-lose', { ...values, lost: lostIds.join(', ') })
 }
 
-/** Users, tokens and storages of the host that the cluster does not have. A join deletes them. */
+/** Lists the users, tokens and storages of the host that the cluster does not have. A join deletes them. */
 export function lostOnJoin(host: JoiningHost, cluster: TargetCluster): string[] {
-  const tokens = (users: JoiningHost['users']) =>
-    users.flatMap((user) => [user.id, ...user.tokens.map((t) => `${user.id}!${t}`)])
-  const there = new Set([...tokens(cluster.users), ...cluster.storages])
-  return [...tokens(host.users), ...host.storages].filter((one) => !there.has(one))
+  const clusterIds = new Set(listIds(cluster))
+  return listIds(host).filter((id) => !clusterIds.has(id))
 }
 
-const linkNumbersOf = ({ links }: TargetCluster): number[] => links.map(({ number }, index) => number ?? index)
+function listIds({ users, storages }: JoiningHost | TargetCluster): string[] {
+  const userAndTokenIds = users.flatMap(({ id, tokens }) => [id, ...tokens.map((token) => `${id}!${token}`)])
+  return [...userAndTokenIds, ...storages]
+}
+
+const listLinkNumbers = ({ links }: TargetCluster): number[] => links.map(({ number }, index) => number ?? index)
 
 /** Gives the addresses of `chooseLinks` the names of the cluster's links. */
 export function nameLinks(cluster: TargetCluster, addresses: readonly (string | undefined)[]): Links {
-  return Object.fromEntries(linkNumbersOf(cluster).map((number, index) => [`link${number}`, addresses[index]]))
+  return Object.fromEntries(listLinkNumbers(cluster).map((number, index) => [`link${number}`, addresses[index]]))
 }
 
 /**
- * Compares the given addresses with the links of the cluster. It needs no facts about the host.
- * @param given by the number of the link
- * @throws Refused `join-no-such-link`, `join-range`, `join-address-taken`
+ * Compares the typed addresses with the links of the cluster. It needs no facts about the host.
+ * @param typedLinks indexed by the number of the link
+ * @throws Refused `join-no-such-link`, `join-range`, `join-address-taken`, `same-link-address`
  */
-export function refuseUnfitLinks(host: string, cluster: TargetCluster, given: readonly (string | undefined)[]): void {
-  const numbers = linkNumbersOf(cluster)
-  for (const [number, address] of given.entries()) {
+export function refuseUnfitLinks(
+  host: string,
+  cluster: TargetCluster,
+  typedLinks: readonly (string | undefined)[],
+): void {
+  const linkNumbers = listLinkNumbers(cluster)
+
+  for (const [number, address] of typedLinks.entries()) {
     if (address === undefined) continue
     const link = `link${number}`
-    const own = cluster.links[numbers.indexOf(number)]
-    if (!own) {
-      const links = numbers.map((one) => `link${one}`).join(', ')
+
+    const clusterLink = cluster.links[linkNumbers.indexOf(number)]
+    if (!clusterLink) {
+      const links = linkNumbers.map((linkNumber) => `link${linkNumber}`).join(', ')
       throw new Refused('join-no-such-link', { host, cluster: cluster.name, link, links })
     }
-    if (own.cidr !== undefined && isInNetwork(address, own.cidr) === false) {
-      throw new Refused('join-range', { host, link, addresses: address, range: own.cidr })
+
+    const { cidr } = clusterLink
+    if (cidr !== undefined && isInNetwork(address, cidr) === false) {
+      throw new Refused('join-range', { host, link, addresses: address, range: cidr })
     }
 
-    const user = cluster.usedAddresses?.find((one) => one.address === address && one.node !== host)
-    if (user) throw new Refused('join-address-taken', { host, link, address, node: user.node })
-    if (given.indexOf(address) < number) throw new Refused('same-link-address', { host, address })
+    const owner = cluster.usedAddresses?.find((used) => used.address === address && used.node !== host)
+    if (owner) throw new Refused('join-address-taken', { host, link, address, node: owner.node })
+
+    const isTypedTwice = typedLinks.indexOf(address) < number
+    if (isTypedTwice) throw new Refused('same-link-address', { host, address })
   }
 }
 
 /**
- * The host's address for each link of the cluster, in their order: the given one, or its address in the network of the link.
- * @param given by the number of the link
+ * Chooses the host's address for each link of the cluster, in their order: the typed one, or else its address in the network
+ * of the link.
+ * @param typedLinks indexed by the number of the link
  */
 export function chooseLinks(
   host: Pick<JoiningHost, 'name' | 'addresses'>,
   cluster: TargetCluster,
-  given: readonly (string | undefined)[],
+  typedLinks: readonly (string | undefined)[],
 ): string[] {
-  refuseForeignLinks(host, Object.fromEntries(given.map((address, number) => [`link${number}`, address])))
-  refuseUnfitLinks(host.name, cluster, given)
+  refuseForeignLinks(host, Object.fromEntries(typedLinks.map((address, number) => [`link${number}`, address])))
+  refuseUnfitLinks(host.name, cluster, typedLinks)
 
-  const own = host.addresses.map(({ address }) => address).sort()
-  const chosen = [...given]
-  return linkNumbersOf(cluster).map((number, index) => {
-    const { address, cidr } = cluster.links[index]!
+  const hostAddresses = host.addresses.map(({ address }) => address).sort()
+  const takenAddresses = [...typedLinks]
+
+  return listLinkNumbers(cluster).map((number, index) => {
+    const { address: memberAddress, cidr } = cluster.links[index]!
+
     // Two links can be in one network, but not on one address.
-    const isFree = (one: string): boolean => !chosen.includes(one)
-    const wanted = given[number] ?? own.find((one) => cidr !== undefined && isInNetwork(one, cidr) && isFree(one))
-    if (wanted === undefined) {
-      const values = { host: host.name, link: `link${number}`, addresses: own.join(', '), range: cidr ?? address }
-      throw new Refused('join-range', values)
+    const freeAddresses = hostAddresses.filter((address) => !takenAddresses.includes(address))
+    const address = typedLinks[number] ?? freeAddresses.find((free) => cidr !== undefined && isInNetwork(free, cidr))
+    if (address === undefined) {
+      const range = cidr ?? memberAddress
+      throw new Refused('join-range', {
+        host: host.name,
+        link: `link${number}`,
+        addresses: hostAddresses.join(', '),
+        range,
+      })
     }
-    chosen[number] = wanted
-    return wanted
+
+    takenAddresses[number] = address
+    return address
   })
 }
 

@@ -1,6 +1,7 @@
+// The second half of a join: waits until the new node has a vote and a certificate, and repairs a missing certificate.
 import { Refused } from '../../../core/errors.ts'
 import { isSuccess, logInAsRoot, readFailure } from '../root-login.ts'
-import { type Membership, readMembership } from './join-facts.ts'
+import { isMember, type Membership, readMembership } from './join-facts.ts'
 import { explainJoinFailure, findJoinReasons, maxClockDifferenceSeconds } from './join-rules.ts'
 import type { JoinContext, JoinNames, JoinTask } from './start-join.ts'
 
@@ -9,9 +10,6 @@ const voteWithinMs = 180_000
 /** After the vote Proxmox creates the node's certificate and restarts its API. */
 export const completeWithinMs = 60_000
 
-export const isMember = (membership: Membership | undefined): membership is Membership =>
-  membership?.online === true && membership.votes > 0
-
 /**
  * Waits until another member sees the vote of the node. The node itself cannot be asked, since the join replaces its tokens.
  * @throws Refused with the reason if the Proxmox task fails, `join-no-vote`
@@ -19,28 +17,33 @@ export const isMember = (membership: Membership | undefined): membership is Memb
 export async function waitForVote(context: JoinContext, names: JoinNames, task: JoinTask | undefined) {
   const { payload, proxmox, until } = context
   let log: readonly string[] = []
-  const look = async () => {
+
+  const checkVote = async () => {
     const failure = task && (await readFailure(task.client, task.upid))
     if (task) log = await saveLog(context, task, log)
-    // Read after the task, since the vote may arrive just before the task fails.
+
+    // The vote is read after the task, since it may arrive just before the task fails.
     const membership = await readMembership(proxmox, payload.host).catch(() => undefined)
     if (isMember(membership) && membership.quorate) return membership
-    if (task && failure !== undefined) throw explainFailure(failure, log, membership, names)
+
+    if (failure !== undefined) throw explainFailure(failure, log, membership, names)
     return undefined
   }
-  const membership = await until(look, { everyMs: 1000, withinMs: voteWithinMs })
+
+  const membership = await until(checkVote, { everyMs: 1000, withinMs: voteWithinMs })
   if (!membership) throw new Refused('join-no-vote', { ...names, seconds: voteWithinMs / 1000 })
   return membership
 }
 
-/** The cluster cannot read this log unless the join succeeds, so the job keeps it. Returns the newest one known. */
+/** The cluster cannot read the task's log unless the join succeeds, so the job stores it. Returns the latest lines. */
 async function saveLog(
   { saveTaskLog }: JoinContext,
   { client, upid }: JoinTask,
-  known: readonly string[],
+  savedLines: readonly string[],
 ): Promise<readonly string[]> {
   const log = await client.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: 2500 }).catch(() => undefined)
-  if (!log || log.lines.length === known.length) return known
+  if (!log || log.lines.length === savedLines.length) return savedLines
+
   await saveTaskLog(upid, log.lines)
   return log.lines
 }
@@ -51,10 +54,11 @@ function explainFailure(
   membership: Membership | undefined,
   names: JoinNames,
 ): Refused {
-  const reasons = findJoinReasons(log)
-  const raw = [failure, ...reasons].join('; ')
+  const messages = [failure, ...findJoinReasons(log)]
+  const raw = messages.join('; ')
   if (membership?.listed) return new Refused('join-half-done', names, { raw })
-  const { code, values } = explainJoinFailure([failure, ...reasons])
+
+  const { code, values } = explainJoinFailure(messages)
   return new Refused(code, { ...names, place: names.member, ...values }, { raw })
 }
 
@@ -77,35 +81,46 @@ export async function waitUntilComplete(
   { watchesTask = true } = {},
 ): Promise<JoinedNode> {
   let node: JoinedNode = { answers: false, shown: false }
-  const look = async () => {
+
+  const checkComplete = async (): Promise<true | undefined> => {
     node = await readJoinedNode(context)
-    const exit = watchesTask ? await readExit(context) : undefined
-    if (exit === 'running') return undefined
-    if (exit !== undefined && !isSuccess(exit)) node.failure = exit
-    return node.failure !== undefined || (node.answers && node.shown) || undefined
+
+    const taskStatus = watchesTask ? await readTaskStatus(context) : undefined
+    if (taskStatus === 'running') return undefined
+    if (taskStatus !== undefined && !isSuccess(taskStatus)) {
+      node.failure = taskStatus
+      return true
+    }
+
+    return node.answers && node.shown ? true : undefined
   }
-  await context.until(look, { everyMs: 1000, withinMs })
+
+  await context.until(checkComplete, { everyMs: 1000, withinMs })
   return node
 }
 
 async function readJoinedNode({ payload: { host }, proxmox, root }: JoinContext): Promise<JoinedNode> {
-  const others = { avoid: [host] }
-  const info = await proxmox.joinInfo(undefined, others).catch(() => undefined)
+  const viaOtherNodes = { avoid: [host] }
+  const info = await proxmox.joinInfo(undefined, viaOtherNodes).catch(() => undefined)
   const fingerprint = info?.members.find(({ name }) => name === host)?.fingerprint
   if (!fingerprint) return { answers: false, shown: false }
-  const version = proxmox.nodeVersion(host, others).catch(() => undefined)
-  const [answer, shown] = await Promise.all([version, root.shows(host, fingerprint)])
-  return { fingerprint, answers: answer !== undefined, shown }
+
+  const [version, showsCertificate] = await Promise.all([
+    proxmox.nodeVersion(host, viaOtherNodes).catch(() => undefined),
+    root.shows(host, fingerprint),
+  ])
+  return { fingerprint, answers: version !== undefined, shown: showsCertificate }
 }
 
-/**
- * How the Proxmox task ended, or `running`. Other members report it with a delay (undefined until then). Older tasks
- * belong to earlier jobs.
- */
-async function readExit({ payload: { host }, proxmox, job }: JoinContext): Promise<string | undefined> {
+/** Reads the exit status of the join task, or `running`. Other members list the task only after a delay. */
+async function readTaskStatus({ payload: { host }, proxmox, job }: JoinContext): Promise<string | undefined> {
   const tasks = await proxmox.clusterTasks({ avoid: [host] }).catch(() => [])
-  const since = job.ordered.at - maxClockDifferenceSeconds
-  const task = tasks.find((one) => one.node === host && one.type === 'clusterjoin' && one.starttime >= since)
+
+  // Older tasks belong to earlier jobs.
+  const earliestStart = job.ordered.at - maxClockDifferenceSeconds
+  const task = tasks.find(
+    ({ node, type, starttime }) => node === host && type === 'clusterjoin' && starttime >= earliestStart,
+  )
   return task && (task.exit ?? 'running')
 }
 
@@ -116,27 +131,38 @@ async function readExit({ payload: { host }, proxmox, job }: JoinContext): Promi
 export async function createCertificate(
   context: JoinContext,
   names: JoinNames,
-  { task, failure: raw }: { task: JoinTask | undefined; failure: string | undefined },
+  { task, failure }: { task: JoinTask | undefined; failure: string | undefined },
 ): Promise<JoinedNode> {
   const { change, step, root } = context
   const { host } = names
-  const incomplete = new Refused('join-without-certificate', names, { raw })
+  const refusal = new Refused('join-without-certificate', names, { raw: failure })
+
   const password = root.password({ host })
-  if (!task && !password) throw incomplete
-  const restart = {
-    call: `POST /nodes/${host}/services/pveproxy/restart`,
-    id: host,
-    isDone: async () => (await readJoinedNode(context)).answers,
-    async send() {
-      const client = task?.client ?? (await logInAsRoot(root, { host }, password!, names))
-      await client.restartService(host, 'pveproxy').finally(() => (task ? undefined : client.close()))
-    },
-    showsWithinMs: completeWithinMs,
+  if (!task && !password) throw refusal
+
+  async function restartProxy(): Promise<void> {
+    const client = task?.client ?? (await logInAsRoot(root, { host }, password!, names))
+    try {
+      await client.restartService(host, 'pveproxy')
+    } finally {
+      // The client of the join task is closed by the worker.
+      if (!task) await client.close()
+    }
   }
-  await change('repair', restart).catch((error: unknown) => {
-    throw error instanceof Refused ? incomplete : error
-  })
+
+  try {
+    await change('repair', {
+      call: `POST /nodes/${host}/services/pveproxy/restart`,
+      id: host,
+      isDone: async () => (await readJoinedNode(context)).answers,
+      send: restartProxy,
+      showsWithinMs: completeWithinMs,
+    })
+  } catch (error) {
+    throw error instanceof Refused ? refusal : error
+  }
+
   const node = await step('repaired', () => waitUntilComplete(context, completeWithinMs, { watchesTask: false }))
-  if (!node.answers) throw incomplete
+  if (!node.answers) throw refusal
   return node
 }

@@ -18,75 +18,102 @@ export interface Removal {
 
 type Options = { signal?: AbortSignal }
 
-/** Checks that a node can be removed from its cluster. Throws `Refused` with the reason if not. */
+/**
+ * Checks that a node can be removed from its cluster.
+ * @throws Refused with the reason if it cannot
+ */
 export async function checkRemoval(
   proxmox: ProxmoxPort,
   node: string,
-  { replication, ...o }: Options & { replication?: 'delete' | undefined } = {},
+  { replication, ...options }: Options & { replication?: 'delete' | undefined } = {},
 ): Promise<Removal> {
-  const { cluster, witnesses, online } = await seenOffline(proxmox, node, o)
-  const votes = (await proxmox.votes({ ...o, avoid: [node] })).filter(({ name }) => name !== node)
-  const all = votes.reduce((sum, each) => sum + each.votes, 0)
-  const here = votes.filter(({ name }) => online.includes(name)).reduce((sum, each) => sum + each.votes, 0)
-  // The QDevice comes first: with its vote the count above would be wrong.
-  if ((await proxmox.qdevice(o)).state !== undefined) throw new Refused('leave-qdevice', { node })
-  if (here * 2 <= all) throw new Refused('leave-no-majority', { node, cluster, here, all })
-  await refuseWhatIsLeft(proxmox, node, o)
-  const replicationJobs = (await proxmox.replicationPlans(o))
-    .filter(({ target }) => target === node)
-    .map(({ id }) => id)
+  const { cluster, witnesses, onlineNodes } = await confirmOffline(proxmox, node, options)
+
+  const voters = await proxmox.votes({ ...options, avoid: [node] })
+  const remainingVoters = voters.filter(({ name }) => name !== node)
+  const remainingVotes = sumVotes(remainingVoters)
+  const onlineVotes = sumVotes(remainingVoters.filter(({ name }) => onlineNodes.includes(name)))
+
+  // The QDevice is checked first, because with its vote these counts would be wrong.
+  const qdevice = await proxmox.qdevice(options)
+  if (qdevice.state !== undefined) throw new Refused('leave-qdevice', { node })
+
+  const keepsMajority = onlineVotes * 2 > remainingVotes
+  if (!keepsMajority) throw new Refused('leave-no-majority', { node, cluster, here: onlineVotes, all: remainingVotes })
+
+  await refuseIfStillInUse(proxmox, node, options)
+
+  const allReplicationJobs = await proxmox.replicationPlans(options)
+  const replicationJobs = allReplicationJobs.filter(({ target }) => target === node).map(({ id }) => id)
   if (replicationJobs.length > 0 && replication !== 'delete') {
     throw new Refused('leave-replication', { node, jobs: replicationJobs.join(', ') })
   }
-  const storages = (await proxmox.storageConfig(o)).filter(({ nodes }) => nodes?.length === 1 && nodes[0] === node)
-  return { cluster, witnesses, votes: all, storages: storages.map(({ storage }) => storage), replicationJobs }
+
+  const allStorages = await proxmox.storageConfig(options)
+  const storages = allStorages
+    .filter(({ nodes }) => nodes?.length === 1 && nodes[0] === node)
+    .map(({ storage }) => storage)
+
+  return { cluster, witnesses, votes: remainingVotes, storages, replicationJobs }
+}
+
+function sumVotes(voters: readonly { votes: number }[]): number {
+  return voters.reduce((sum, { votes }) => sum + votes, 0)
 }
 
 /** A disconnected member reports all others offline, so two members must agree. */
-async function seenOffline(proxmox: Pick<ProxmoxPort, 'clusterStatus'>, node: string, o: Options) {
-  const askMember = async (avoid: string[]) => {
-    const { cluster, members } = await proxmox.clusterStatus({ ...o, avoid })
-    const by = members.find(({ local }) => local)?.name ?? ''
-    if (!cluster) throw new Refused('no-own-cluster', { node: by })
-    const nodes = members.map(({ name }) => name)
-    if (!nodes.includes(node)) {
-      throw new Refused('unknown-node', { given: node, cluster: cluster.name, nodes: nodes.join(', ') })
-    }
-    if (members.some((one) => one.name === node && one.online)) {
-      throw new Refused('leave-online', { node, by, cluster: cluster.name })
-    }
-    if (!cluster.quorate) throw new Refused('no-quorum', { cluster: cluster.name })
-    return { cluster: cluster.name, by, online: members.filter(({ online }) => online).map(({ name }) => name) }
-  }
-  const first = await askMember([node])
-  const second = await askMember([node, first.by])
-  if (second.by === first.by) throw new Refused('leave-one-witness', { node, by: first.by, cluster: first.cluster })
-  const witnesses: [string, string] = [first.by, second.by]
-  return { ...first, witnesses }
+async function confirmOffline(proxmox: ProxmoxPort, node: string, options: Options) {
+  const first = await askMember(proxmox, node, { ...options, avoid: [node] })
+  const second = await askMember(proxmox, node, { ...options, avoid: [node, first.witness] })
+
+  const { cluster, witness, onlineNodes } = first
+  if (second.witness === witness) throw new Refused('leave-one-witness', { node, by: witness, cluster })
+
+  const witnesses: [string, string] = [witness, second.witness]
+  return { cluster, witnesses, onlineNodes }
 }
 
-async function refuseWhatIsLeft(proxmox: ProxmoxPort, node: string, o: Options): Promise<void> {
+/** @throws Refused unless the member that answers has quorum and sees the node offline */
+async function askMember(proxmox: ProxmoxPort, node: string, options: Options & { avoid: string[] }) {
+  const { cluster, members } = await proxmox.clusterStatus(options)
+  const witness = members.find(({ local }) => local)?.name ?? ''
+  if (!cluster) throw new Refused('no-own-cluster', { node: witness })
+
+  const allNodes = members.map(({ name }) => name)
+  if (!allNodes.includes(node)) {
+    throw new Refused('unknown-node', { given: node, cluster: cluster.name, nodes: allNodes.join(', ') })
+  }
+
+  const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+  if (onlineNodes.includes(node)) throw new Refused('leave-online', { node, by: witness, cluster: cluster.name })
+  if (!cluster.quorate) throw new Refused('no-quorum', { cluster: cluster.name })
+
+  return { cluster: cluster.name, witness, onlineNodes }
+}
+
+/** @throws Refused if the node still has guests, is named by an HA rule or group, or belongs to Ceph */
+async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: Options): Promise<void> {
   const { haRules, haGroups } = await proxmox.capabilities()
-  const [{ guests }, rules, groups, ceph] = await Promise.all([
-    proxmox.resources(o),
-    haRules ? proxmox.haRules(o) : [],
-    haGroups ? proxmox.haGroups(o) : [],
-    proxmox.cephNodes(o),
+  const [{ guests }, rules, groups, cephNodes] = await Promise.all([
+    proxmox.resources(options),
+    haRules ? proxmox.haRules(options) : [],
+    haGroups ? proxmox.haGroups(options) : [],
+    proxmox.cephNodes(options),
   ])
-  const list = (names: (string | number)[]) => names.join(', ')
-  const held = guests.filter((guest) => guest.node === node)
-  if (held.length > 0) throw new Refused('leave-guests', { node, guests: list(held.map(({ vmid }) => vmid)) })
-  const named = (nodes: { node: string }[]) => nodes.some((ranked) => ranked.node === node)
-  const inRules = [
-    ...rules.filter(({ nodes }) => named(nodes)).map(({ rule }) => rule),
-    ...groups.filter(({ nodes }) => named(nodes)).map(({ group }) => group),
-  ]
-  if (inRules.length > 0) throw new Refused('leave-ha', { node, rules: list(inRules), first: inRules[0] })
-  if (ceph.includes(node)) {
+
+  const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid)
+  if (vmids.length > 0) throw new Refused('leave-guests', { node, guests: vmids.join(', ') })
+
+  const namesNode = ({ nodes }: { nodes: { node: string }[] }) => nodes.some((ranked) => ranked.node === node)
+  const ruleNames = rules.filter(namesNode).map(({ rule }) => rule)
+  const groupNames = groups.filter(namesNode).map(({ group }) => group)
+  const haNames = [...ruleNames, ...groupNames]
+  if (haNames.length > 0) throw new Refused('leave-ha', { node, rules: haNames.join(', '), first: haNames[0] })
+
+  if (cephNodes.includes(node)) {
     // The advice to destroy its OSDs is safe only when other nodes have all copies.
-    const reading = await readCeph(proxmox, o)
-    const lacksCopies =
-      reading.state === 'running' ? redundancyOf(reading.status) !== 'whole' : reading.state !== 'absent'
-    throw new Refused(lacksCopies ? 'leave-ceph-copies' : 'leave-ceph', { node })
+    const ceph = await readCeph(proxmox, options)
+    const mayLackCopies = ceph.state === 'running' ? redundancyOf(ceph.status) !== 'whole' : ceph.state !== 'absent'
+    throw new Refused(mayLackCopies ? 'leave-ceph-copies' : 'leave-ceph', { node })
   }
 }

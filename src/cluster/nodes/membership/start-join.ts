@@ -31,7 +31,7 @@ export interface JoinTask {
 }
 
 /**
- * Checks whether the host can join, then starts the join. Undefined when an earlier attempt has already added the host.
+ * Checks whether the host can join, then starts the join. There is no task if an earlier attempt has already added the host.
  * @throws Refused if it cannot join; nothing was changed then
  */
 export async function startJoin(
@@ -41,73 +41,87 @@ export async function startJoin(
 ): Promise<JoinTask | undefined> {
   const { payload, proxmox, root, job, step, effect, shows, say } = context
   const { host } = payload
-  const isListed = async () => (await readMembership(proxmox, host))?.listed === true
-  let client: RootClient | undefined
-  const logIn = async (): Promise<RootClient> => {
-    client ??= await logInAsRoot(root, { host }, await readRootPassword(context, 'host', { host }), names)
-    return client
+  const isInCorosync = async () => (await readMembership(proxmox, host))?.listed === true
+
+  // A resumed job skips its finished steps, so the login happens at whichever point first needs it.
+  let hostClient: RootClient | undefined
+  const logInToHost = async (): Promise<RootClient> => {
+    hostClient ??= await logInAsRoot(root, { host }, await readRootPassword(context, 'host', { host }), names)
+    return hostClient
   }
+
   try {
     // If this cannot be read, the login fails instead.
-    if (await proxmox.hasSecondFactor('root@pam').catch(() => false)) {
-      throw new Refused('root-second-factor', { ...names, place: cluster.name })
-    }
-    const checked = await step('host', async () => ({ links: await checkHost(context, cluster, await logIn()) }))
-    if (checked.links === null || (await isListed())) return undefined
-    const links = nameLinks(cluster, checked.links)
-    const place = { host: cluster.member, cluster: job.cluster }
-    const password = await readRootPassword(context, 'password', place)
-    const member = await step('password', async () => {
-      const memberClient = await logInAsRoot(root, place, password, names)
+    const hasSecondFactor = await proxmox.hasSecondFactor('root@pam').catch(() => false)
+    if (hasSecondFactor) throw new Refused('root-second-factor', { ...names, place: cluster.name })
+
+    const hostCheck = await step('host', async () => checkHost(context, cluster, await logInToHost()))
+    if (hostCheck.links === null || (await isInCorosync())) return undefined
+    const links = nameLinks(cluster, hostCheck.links)
+
+    const memberLogin = { host: cluster.member, cluster: job.cluster }
+    const password = await readRootPassword(context, 'password', memberLogin)
+    const { node, hostname, fingerprint } = await step('password', async () => {
+      const memberClient = await logInAsRoot(root, memberLogin, password, names)
       return readMember(memberClient, cluster.member).finally(() => memberClient.close())
     })
     await shows([
       { name: say('links'), value: describeLinks(links) },
-      { name: say('fingerprint', { node: member.node }), value: member.fingerprint },
+      { name: say('fingerprint', { node }), value: fingerprint },
     ])
-    const by = await logIn().catch(async (error) => {
+
+    const client = await logInToHost().catch(async (error) => {
       // While a host joins, it refuses every password.
-      if (await isListed()) return undefined
+      if (await isInCorosync()) return undefined
       throw error
     })
-    if (!by) return undefined
+    if (!client) return undefined
+
     await context.expectChanges(membershipChanges(host), { forMs: membershipWithinMs })
-    const { hostname, fingerprint } = member
-    const send = () => by.joinCluster({ hostname, fingerprint, password, links })
-    return { upid: await effect('join', { node: host, types: ['clusterjoin'], by, send }), client: by }
+    const upid = await effect('join', {
+      node: host,
+      types: ['clusterjoin'],
+      by: client,
+      send: () => client.joinCluster({ hostname, fingerprint, password, links }),
+    })
+    return { upid, client }
   } catch (error) {
-    await client?.close()
+    await hostClient?.close()
     throw error
   }
 }
 
 /**
- * The host's addresses for the links; null if it is a member already that was offline.
- * @throws Refused if it cannot join
+ * Chooses the host's addresses for the links. A member that was only offline needs none, which is stored as null.
+ * @throws Refused if the host cannot join
  */
 async function checkHost(
   { payload, proxmox }: JoinContext,
   cluster: TargetCluster,
   client: RootClient,
-): Promise<string[] | null> {
+): Promise<{ links: string[] | null }> {
   const { host, lose } = payload
   const facts = await readJoiningHost(client)
-  if (facts.cluster === cluster.name && cluster.members.includes(host)) return null
+
+  const isAlreadyMember = facts.cluster === cluster.name && cluster.members.includes(host)
+  if (isAlreadyMember) return { links: null }
+
   refuseUnfitHost(facts, cluster, { name: host, lose })
   await refuseOtherClock({ name: host, proxmox: client }, { name: cluster.member, proxmox })
-  return chooseLinks(
-    facts,
-    cluster,
-    linkNames.map((name) => payload[name]),
-  )
+
+  const typedLinks = linkNames.map((name) => payload[name])
+  return { links: chooseLinks(facts, cluster, typedLinks) }
 }
 
-/** The address and fingerprint of the member that the host will contact. */
-async function readMember(client: RootClient, name: string) {
+/** Reads the address and fingerprint of the member that the host will contact. */
+async function readMember(client: RootClient, expectedName: string) {
   const { members } = await client.clusterStatus()
-  const node = members.find(({ local }) => local)?.name ?? name
-  const entry = (await client.joinInfo(node))?.members.find((one) => one.name === node)
-  const hostname = entry?.address ?? entry?.links[0]
-  if (!entry?.fingerprint || hostname === undefined) throw new Refused('no-own-cluster', { node })
-  return { node, hostname, fingerprint: entry.fingerprint }
+  const node = members.find(({ local }) => local)?.name ?? expectedName
+
+  const info = await client.joinInfo(node)
+  const member = info?.members.find(({ name }) => name === node)
+  const hostname = member?.address ?? member?.links[0]
+  if (!member?.fingerprint || hostname === undefined) throw new Refused('no-own-cluster', { node })
+
+  return { node, hostname, fingerprint: member.fingerprint }
 }
