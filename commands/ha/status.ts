@@ -122,7 +122,7 @@ export default defineCommand({
     const site = await readHa(proxmox, signal)
     const options = await proxmox.clusterOptions({ signal }).catch(() => undefined)
     const guests = await withKnownNames(site.guests, services, cluster)
-    const status = await readStatus(proxmox, { ...site, guests })
+    const status = await readStatus(proxmox, { ...site, guests: [...guests] })
 
     const words = services.words[asker.language]
     const texts: Texts = { words, say }

@@ -1,3 +1,4 @@
+// Affinity rules tell HA on which nodes guests may run. A `sid` is the id of a guest in HA, such as `vm:100`.
 import type { HaGroup, HaResource, HaRule, RankedNode } from '../../proxmox/port.ts'
 
 /** A node affinity rule, or a group before PVE 9. */
@@ -37,55 +38,58 @@ export interface HaConfiguration {
 }
 
 export function affinitiesOf({ rules = [], groups = [], managed }: HaConfiguration): Affinities {
-  const fromRules = rules
-    .filter(({ type }) => type === 'node-affinity')
-    .map(({ rule, nodes, strict, resources, disabled }) => ({ name: rule, nodes, strict, sids: resources, disabled }))
-  const fromGroups = groups.map(({ group, nodes, restricted }) => ({
-    name: group,
-    nodes,
-    strict: restricted,
-    sids: managed.filter((resource) => resource.group === group).map(({ sid }) => sid),
-    disabled: false,
-  }))
+  const nodeRules = rules.filter(({ type }) => type === 'node-affinity')
+  const resourceRules = rules.filter(({ type }) => type === 'resource-affinity')
+
   return {
-    nodeAffinities: [...fromRules, ...fromGroups].map((one) => ({
-      ...one,
-      nodes: ranked(one.nodes),
-      sids: one.sids.toSorted(),
-    })),
-    resourceAffinities: rules
-      .filter(({ type }) => type === 'resource-affinity')
-      .map(({ rule, affinity, resources, disabled }) => ({
-        name: rule,
-        kind: affinity === 'negative' ? 'apart' : 'together',
-        sids: resources.toSorted(),
-        disabled,
-      })),
+    nodeAffinities: [...nodeRules.map(convertNodeRule), ...groups.map((group) => convertGroup(group, managed))],
+    resourceAffinities: resourceRules.map(convertResourceRule),
   }
 }
 
-/** By falling priority, then by name. */
+function convertNodeRule({ rule, nodes, strict, resources, disabled }: Rule): NodeAffinity {
+  return { name: rule, nodes: ranked(nodes), strict, sids: resources.toSorted(), disabled }
+}
+
+function convertGroup({ group, nodes, restricted }: Group, managed: HaConfiguration['managed']): NodeAffinity {
+  const sids = managed.filter((resource) => resource.group === group).map(({ sid }) => sid)
+  return { name: group, nodes: ranked(nodes), strict: restricted, sids: sids.sort(), disabled: false }
+}
+
+function convertResourceRule({ rule, affinity, resources, disabled }: Rule): ResourceAffinity {
+  return { name: rule, kind: affinity === 'negative' ? 'apart' : 'together', sids: resources.toSorted(), disabled }
+}
+
+/** Sorts nodes by falling priority, then by name. */
 export const ranked = (nodes: readonly RankedNode[]): RankedNode[] =>
   nodes.toSorted((a, b) => b.priority - a.priority || a.node.localeCompare(b.node, 'en', { numeric: true }))
 
-/** `pve1:3,pve2:2`, as Proxmox writes it. */
+/** Writes nodes as Proxmox does: `pve1:3,pve2:2`. */
 export const nodesText = (nodes: readonly RankedNode[], separator = ','): string =>
   ranked(nodes)
     .map(({ node, priority }) => (priority === 0 ? node : `${node}:${priority}`))
     .join(separator)
 
+const nodeWithPriority = /^([a-z0-9](?:[a-z0-9-]*[a-z0-9])?)(?::(\d{1,4}))?$/i
+const maxPriority = 1000
+
 /**
- * Reads nodes with priorities as people type them: `pve1:3 pve2:2`, `pve1,pve2`. Undefined for a text that names none, a
- * node twice, or a priority that is no number from 0 to 1000.
+ * Reads nodes with priorities as people type them: `pve1:3 pve2:2`, `pve1,pve2`. There is no result if the text names no node,
+ * a node twice, or an invalid priority.
  */
 export function parseNodes(text: string): RankedNode[] | undefined {
   const nodes: RankedNode[] = []
+
   for (const part of text.split(/[\s,;]+/).filter(Boolean)) {
-    const match = /^([a-z0-9](?:[a-z0-9-]*[a-z0-9])?)(?::(\d{1,4}))?$/i.exec(part)
-    const priority = Number(match?.[2] ?? 0)
-    if (!match || priority > 1000 || nodes.some(({ node }) => node === match[1])) return undefined
-    nodes.push({ node: match[1]!, priority })
+    const match = nodeWithPriority.exec(part)
+    if (!match) return undefined
+
+    const name = match[1]!
+    const priority = Number(match[2] ?? 0)
+    if (priority > maxPriority || nodes.some(({ node }) => node === name)) return undefined
+    nodes.push({ node: name, priority })
   }
+
   return nodes.length === 0 ? undefined : ranked(nodes)
 }
 
@@ -98,7 +102,7 @@ export const resourceAffinitiesOf = (
   kind: ResourceAffinity['kind'],
   sid: string,
 ): ResourceAffinity[] =>
-  resourceAffinities.filter((one) => one.kind === kind && !one.disabled && one.sids.includes(sid))
+  resourceAffinities.filter((rule) => rule.kind === kind && !rule.disabled && rule.sids.includes(sid))
 
 /** The nodes that a strict node affinity allows; without one, all. */
 export function allowedNodes(affinities: Affinities, sid: string, nodes: readonly string[]): string[] {
@@ -124,12 +128,15 @@ export function preferredNodes(affinities: Affinities, sid: string, online: read
 
 /** All guests that must be on the same node as this one, itself included. Rules with a common guest are combined. */
 export function companions(affinities: Affinities, sid: string): string[] {
-  const found = new Set([sid])
-  // A set also visits what is added to it meanwhile.
-  for (const one of found) {
-    for (const { sids } of resourceAffinitiesOf(affinities, 'together', one)) for (const other of sids) found.add(other)
+  const members = new Set([sid])
+
+  // The loop also visits the members that are added while it runs.
+  for (const member of members) {
+    const partnerSids = resourceAffinitiesOf(affinities, 'together', member).flatMap(({ sids }) => sids)
+    for (const partnerSid of partnerSids) members.add(partnerSid)
   }
-  return [...found].sort()
+
+  return [...members].sort()
 }
 
 /** The consequences of moving one guest. */
@@ -149,17 +156,18 @@ export function effectsOfMove(
   target: string,
   places: Readonly<Record<string, string>>,
 ): MoveEffects {
-  const movers = companions(affinities, sid)
-  return {
-    along: movers.filter((one) => one !== sid),
-    blocking: movers.flatMap((mover) =>
-      resourceAffinitiesOf(affinities, 'apart', mover).flatMap(({ name, sids }) =>
-        sids.filter((one) => !movers.includes(one) && places[one] === target).map((one) => ({ sid: one, rule: name })),
-      ),
-    ),
-    barred: movers.flatMap((mover) => {
-      const isAllowed = allowedNodes(affinities, mover, [target]).length > 0
-      return isAllowed ? [] : [{ sid: mover, rule: nodeAffinityOf(affinities, mover)!.name }]
-    }),
+  const movedSids = companions(affinities, sid)
+  const effects: MoveEffects = { along: movedSids.filter((movedSid) => movedSid !== sid), blocking: [], barred: [] }
+
+  for (const movedSid of movedSids) {
+    for (const rule of resourceAffinitiesOf(affinities, 'apart', movedSid)) {
+      const sidsOnTarget = rule.sids.filter((otherSid) => !movedSids.includes(otherSid) && places[otherSid] === target)
+      for (const otherSid of sidsOnTarget) effects.blocking.push({ sid: otherSid, rule: rule.name })
+    }
+
+    const isAllowed = allowedNodes(affinities, movedSid, [target]).length > 0
+    if (!isAllowed) effects.barred.push({ sid: movedSid, rule: nodeAffinityOf(affinities, movedSid)!.name })
   }
+
+  return effects
 }

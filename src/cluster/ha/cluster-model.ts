@@ -17,7 +17,7 @@ import { type Intake, intakeOf } from './receiving-nodes.ts'
 
 /** A guest and what limits the nodes it can run on. */
 export interface ModelGuest {
-  /** `vm:100`. */
+  /** Its id in HA, such as `vm:100`. */
   sid: string
   name: string
   node: string
@@ -26,7 +26,7 @@ export interface ModelGuest {
   memory: number
   /** Proxmox starts it when its node boots. */
   onBoot: boolean
-  /** It reacts to a shutdown request: it has a guest agent, or is a container. Undefined: unknown. */
+  /** Whether it reacts to a shutdown request, because it has a guest agent or is a container. Left out if unknown. */
   listens?: boolean
   /** What prevents a start on other nodes: on those in `nodes`, or on all if that is empty. */
   startBlockers: readonly StartBlocker[]
@@ -36,17 +36,16 @@ export interface ModelGuest {
   replicas?: readonly Replica[]
   /** The keys of the devices that prevent a live migration. */
   offlineOnlyDevices?: readonly string[]
-  /** Its disks and drives; absent: the configuration was not read. */
+  /** Its disks and drives, if its configuration was read. */
   drives?: readonly { key: string; storage: string; cdrom: boolean }[]
 }
 
 export interface ModelNode {
   name: string
-  /** It votes. */
   online: boolean
   /** Whether it may receive guests. Default: `open` while it is online. */
   intake?: Intake
-  /** Bytes. */
+  /** The memory in use, in bytes. */
   memory: number
   maxMemory: number
 }
@@ -56,7 +55,6 @@ export interface ClusterModel {
   nodes: readonly ModelNode[]
   quorate: boolean
   votes: readonly { name: string; votes: number }[]
-  /** Absent: the cluster has none. */
   qdevice?: Qdevice
   /** The node with the HA manager. */
   master?: string
@@ -67,17 +65,19 @@ export interface ClusterModel {
   scheduler?: string
   affinities: Affinities
   guests: readonly ModelGuest[]
-  /** Guests under HA. */
-  managed: readonly {
-    sid: string
-    /** `started`, `stopped`, `disabled`, `ignored`. */
-    wanted: string
-    failback: boolean
-    maxRelocate: number
-    /** Node and state according to the HA manager; absent: it has not picked the guest up yet. */
-    node?: string
-    state?: string
-  }[]
+  managed: readonly ManagedGuest[]
+}
+
+/** A guest under HA. */
+export interface ManagedGuest {
+  sid: string
+  /** The requested state: `started`, `stopped`, `disabled` or `ignored`. */
+  wanted: string
+  failback: boolean
+  maxRelocate: number
+  /** Its node and state according to the HA manager. Both are left out until the manager has picked the guest up. */
+  node?: string
+  state?: string
 }
 
 export const votersOf = (model: ClusterModel): Voters => ({ ...model, members: model.nodes })
@@ -89,49 +89,53 @@ export const openNodesOf = ({ nodes }: ClusterModel): ModelNode[] =>
 /** Converts what was read of a cluster. Unreadable parts get Proxmox's defaults. */
 export function modelCluster(site: SiteLook): ClusterModel {
   const { ha, status, votes, qdevice, options } = site
-  const device = qdeviceOf(qdevice, status.members.length)
-  return {
-    // Without statistics, as in the first seconds after its start, the status of an online node is `unknown`.
-    nodes: ha.nodes.map(({ name, status: state, memory, maxMemory }) => ({
-      name,
-      online: state !== 'offline',
-      intake: intakeOf(ha, name),
-      memory,
-      maxMemory,
-    })),
+  // Proxmox ignores a rule that has errors.
+  const effectiveRules = ha.rules?.filter(({ errors }) => Object.keys(errors).length === 0)
+
+  const model: ClusterModel = {
+    nodes: ha.nodes.map((node) => modelNode(node, ha)),
     quorate: status.cluster?.quorate ?? true,
     votes: votes ?? [],
-    ...(device ? { qdevice: device } : {}),
     disarmed: disarmedState(ha) !== undefined,
     policy: options?.shutdownPolicy ?? 'conditional',
     scheduler: options ? (options.scheduler ?? 'basic') : 'unknown',
-    affinities: affinitiesOf({
-      ...ha,
-      rules: ha.rules?.filter(({ errors }) => Object.keys(errors).length === 0),
-    }),
+    affinities: affinitiesOf({ ...ha, rules: effectiveRules }),
     guests: ha.guests.filter(({ template }) => !template).map((guest) => modelGuest(guest, site)),
-    managed: modelManaged(ha),
-    ...(ha.manager?.master === undefined ? {} : { master: ha.manager.master }),
+    managed: ha.managed.map((resource) => modelManagedGuest(resource, ha)),
   }
+
+  const device = qdeviceOf(qdevice, status.members.length)
+  if (device) model.qdevice = device
+  if (ha.manager?.master !== undefined) model.master = ha.manager.master
+
+  return model
+}
+
+function modelNode({ name, status, memory, maxMemory }: HaSite['nodes'][number], ha: HaSite): ModelNode {
+  // Without statistics, as in the first seconds after its start, the status of an online node is `unknown`.
+  const online = status !== 'offline'
+  return { name, online, intake: intakeOf(ha, name), memory, maxMemory }
 }
 
 export function modelGuest(guest: HaSite['guests'][number], site: SiteLook): ModelGuest {
-  const common = {
+  const basics = {
     sid: sidOf(guest),
     name: guest.name,
     node: guest.node,
     running: guest.status !== 'stopped',
     memory: guest.maxMemory,
   }
+
   const config = site.configs.get(guest.vmid)
   if (!config) {
     const values = { key: `${guest.vmid}.conf`, storage: '', nodes: '' }
-    return { ...common, onBoot: false, startBlockers: [{ code: 'ha-start-unknown', values }] }
+    return { ...basics, onBoot: false, startBlockers: [{ code: 'ha-start-unknown', values }] }
   }
-  const nodes = site.ha.nodes.map(({ name }) => name)
-  const startBlockers = findStartBlockers(guest, config, site, nodes)
+
+  const nodeNames = site.ha.nodes.map(({ name }) => name)
+  const startBlockers = findStartBlockers(guest, config, site, nodeNames)
   return {
-    ...common,
+    ...basics,
     onBoot: parseConfig(config).startsOnBoot,
     drives: storagesInUse(config),
     listens: hasAgent({ guest, config }),
@@ -142,15 +146,15 @@ export function modelGuest(guest: HaSite['guests'][number], site: SiteLook): Mod
   }
 }
 
-const modelManaged = ({ managed, manager, groups }: HaSite): ClusterModel['managed'] =>
-  managed.map(({ sid, state, failback, maxRelocate, group }) => {
-    const service = manager?.services[sid]
-    const ownGroup = groups?.find((one) => one.group === group)
-    return {
-      sid,
-      wanted: state,
-      failback: ownGroup ? !ownGroup.nofailback : failback,
-      maxRelocate,
-      ...(service?.node === undefined ? {} : { node: service.node, state: service.state }),
-    }
-  })
+function modelManagedGuest(resource: HaSite['managed'][number], { manager, groups }: HaSite): ManagedGuest {
+  const { sid, state, maxRelocate } = resource
+
+  // Before Proxmox VE 9 failback is a setting of the guest's group.
+  const group = groups?.find((candidate) => candidate.group === resource.group)
+  const failback = group ? !group.nofailback : resource.failback
+
+  const guest: ManagedGuest = { sid, wanted: state, failback, maxRelocate }
+  const service = manager?.services[sid]
+  if (service?.node === undefined) return guest
+  return { ...guest, node: service.node, state: service.state }
+}

@@ -1,16 +1,17 @@
+// A drain migrates all guests off a node, so that the node can be maintained.
 import type { Words } from '../../core/ports.ts'
 import { numberOf } from '../guests/ha-state.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from '../guests/migration.ts'
 import { allowedNodes, preferredNodes } from './affinity.ts'
-import { type ClusterModel, type ModelGuest, openNodesOf } from './cluster-model.ts'
+import { type ClusterModel, type ManagedGuest, type ModelGuest, openNodesOf } from './cluster-model.ts'
 import { impactOf, type Prediction } from './prediction/impact.ts'
-import { chooseNode } from './selection.ts'
+import { chooseNode, type Placement } from './selection.ts'
 
 export interface Move {
   sid: string
   name: string
   target: string
-  /** Moved by the HA manager; else by a migration task. */
+  /** The HA manager moves it, and not a migration task. */
   ha: boolean
   running: boolean
   /** Disks on local storages are copied. */
@@ -32,6 +33,20 @@ export interface Drain {
   stays: Stay[]
 }
 
+/** The node that a guest moves to, or else the reason why HA does not move it, if that is known. */
+interface TargetChoice {
+  target?: string | undefined
+  why?: Stay['why']
+}
+
+interface DrainContext {
+  facts: MigrationFacts
+  node: string
+  mayCopyDisks: boolean
+  /** The free bytes of each node that may receive guests, less those of the moves that are planned so far. */
+  freeMemory: Map<string, number>
+}
+
 /**
  * Plans to which nodes the guests of a node are moved when it is drained, and which of them must stay.
  * @param copies disks on local storages may be copied to the storage of the same name on the target node
@@ -46,91 +61,143 @@ export function planDrain(
   const { model } = facts
   // Each migration names its target, so the scheduler of the cluster has no say. `basic` spreads the guests evenly.
   const { predictions } = impactOf({ ...model, scheduler: 'basic' }, { node, kind: 'migrate' })
-  const others = openNodesOf(model).filter(({ name }) => name !== node && !avoid.includes(name))
-  const openNames = openNodesOf(model).map(({ name }) => name)
-  const inMaintenance = model.nodes
-    .filter(({ name, intake }) => name !== node && intake === 'maintenance')
-    .map(({ name }) => name)
-  const freeMemory = new Map(others.map(({ name, memory, maxMemory }) => [name, maxMemory - memory]))
+
+  const receivers = openNodesOf(model).filter(({ name }) => name !== node && !avoid.includes(name))
+  const freeMemory = new Map(receivers.map(({ name, memory, maxMemory }) => [name, maxMemory - memory]))
+  const context: DrainContext = { facts, node, mayCopyDisks: copies, freeMemory }
+
   const drain: Drain = { moves: [], stays: [] }
-  for (const guest of model.guests.filter((one) => one.node === node && (only ?? one.sid) === one.sid)) {
-    const { sid, name, running } = guest
-    const managed = model.managed.find((one) => one.sid === sid && one.wanted !== 'ignored')
-    const obstaclesTo = (target: string) => findObstacles(facts, guest, target, { isAllowed: copies })
-    const open = others.map((one) => one.name).filter((one) => obstaclesTo(one).length === 0)
-    const prediction = predictions.find((one) => one.sid === sid)
-    const found = managed ? chooseByHa(model, managed, open, prediction) : { target: mostFree(guest, open, freeMemory) }
-    if (found.target !== undefined) {
-      if (running) freeMemory.set(found.target, freeMemory.get(found.target)! - guest.memory)
-      const localDisks = localDisksOf(facts.site, numberOf(sid)).length > 0
-      const isPreferred = preferredNodes(model.affinities, sid, openNames).includes(found.target)
-      const bounces = managed !== undefined && (prediction?.home === node || (managed.failback && !isPreferred))
-      drain.moves.push({ sid, name, target: found.target, ha: managed !== undefined, running, localDisks, bounces })
-      continue
+  const guests = model.guests.filter((guest) => guest.node === node && (only === undefined || guest.sid === only))
+  for (const guest of guests) {
+    const prediction = predictions.find(({ sid }) => sid === guest.sid)
+    const { target, why } = chooseTarget(context, guest, prediction)
+
+    if (target === undefined) {
+      drain.stays.push({ sid: guest.sid, name: guest.name, ...explainStay(context, guest, why) })
+    } else {
+      drain.moves.push(planMove(context, guest, target, prediction))
+      if (guest.running) freeMemory.set(target, freeMemory.get(target)! - guest.memory)
     }
-    const allowedInMaintenance = managed ? allowedNodes(model.affinities, sid, inMaintenance) : inMaintenance
-    const isMovable = found.why === undefined || found.why === 'rule'
-    if (isMovable && allowedInMaintenance.some((one) => obstaclesTo(one).length === 0)) {
-      drain.stays.push({ sid, name, why: 'others-in-maintenance', key: '' })
-      continue
-    }
-    // A local disk is the reason only if copying it would help.
-    const byTarget = found.why ? [] : others.map((one) => obstaclesTo(one.name))
-    const onlyDisks = byTarget.find((obstacles) => obstacles.every(({ why }) => why === 'local-disk'))
-    const obstacle = onlyDisks?.[0] ?? byTarget.flat().find(({ why }) => why !== 'local-disk')
-    drain.stays.push({ sid, name, why: found.why ?? obstacle?.why ?? 'no-node', key: obstacle?.key ?? '' })
   }
   return drain
 }
 
-/** The node to which HA moves the guest, if it can start there. */
+function chooseTarget(context: DrainContext, guest: ModelGuest, prediction: Prediction | undefined): TargetChoice {
+  const { facts, freeMemory } = context
+  const candidates = [...freeMemory.keys()].filter((target) => listObstacles(context, guest, target).length === 0)
+
+  const managed = findManagedGuest(facts.model, guest.sid)
+  if (managed) return chooseByHa(facts.model, managed, candidates, prediction)
+  return { target: findNodeWithMostFreeMemory(guest, candidates, freeMemory) }
+}
+
+/** Finds the node to which HA moves the guest, among those where it can start. */
 function chooseByHa(
-  { disarmed, affinities, managed: all }: ClusterModel,
-  managed: ClusterModel['managed'][number],
-  open: readonly string[],
+  model: ClusterModel,
+  { sid, state, node }: ManagedGuest,
+  candidates: readonly string[],
   prediction: Prediction | undefined,
-): { target?: string | undefined; why?: Stay['why'] } {
-  const { sid, state, node } = managed
+): TargetChoice {
   if (state === 'error') return { why: 'error' }
-  if (disarmed) return { why: 'disarmed' }
+  if (model.disarmed) return { why: 'disarmed' }
   if (state === 'freeze') return { why: 'frozen' }
   if (node === undefined) return { why: 'not-taken' }
-  const places = Object.fromEntries(
-    all.flatMap((one) => (one.node === undefined ? [] : [[one.sid, { node: one.node, idle: false }]])),
-  )
-  const target = open.find((one) => one === prediction?.to) ?? chooseNode({ sid, affinities, places, online: open })
-  if (target !== undefined && open.includes(target)) return { target }
-  return open.length > 0 && allowedNodes(affinities, sid, open).length === 0 ? { why: 'rule' } : {}
+
+  const { affinities } = model
+  const places: Record<string, Placement> = {}
+  for (const other of model.managed) {
+    if (other.node !== undefined) places[other.sid] = { node: other.node, idle: false }
+  }
+
+  const predictedTarget = candidates.find((candidate) => candidate === prediction?.to)
+  const target = predictedTarget ?? chooseNode({ sid, affinities, places, online: candidates })
+  if (target !== undefined && candidates.includes(target)) return { target }
+
+  const isBarredByRule = candidates.length > 0 && allowedNodes(affinities, sid, candidates).length === 0
+  return isBarredByRule ? { why: 'rule' } : {}
 }
 
-const gib = 1024 ** 3
+const bytesPerGib = 1024 ** 3
 
-/**
- * The node with the most free memory. Undefined: the guest fits on none. Less than a GiB
- * makes no difference: memory in use changes every second, and people confirm this choice.
- */
-function mostFree(
-  { running, memory }: ModelGuest,
-  open: readonly string[],
-  free: Map<string, number>,
+/** Less than a GiB makes no difference, because memory in use changes every second and people confirm this choice. */
+function findNodeWithMostFreeMemory(
+  guest: ModelGuest,
+  candidates: readonly string[],
+  freeMemory: Map<string, number>,
 ): string | undefined {
-  const freeGib = (node: string) => Math.floor(free.get(node)! / gib)
-  const [target] = open.toSorted((a, b) => freeGib(b) - freeGib(a) || a.localeCompare(b))
-  if (target === undefined || !running) return target
-  return free.get(target)! < memory ? undefined : target
+  const freeGib = (node: string) => Math.floor(freeMemory.get(node)! / bytesPerGib)
+  const [target] = candidates.toSorted((a, b) => freeGib(b) - freeGib(a) || a.localeCompare(b))
+  if (target === undefined) return undefined
+
+  const lacksMemory = guest.running && freeMemory.get(target)! < guest.memory
+  return lacksMemory ? undefined : target
 }
 
-/** Added to the HA comment of a guest whose failback was switched off, so that `undrain` finds it in the cluster itself. */
-const markOf = (node: string) => `[quorum: failback off while ${node} is drained]`
+function planMove(
+  { facts, node }: DrainContext,
+  { sid, name, running }: ModelGuest,
+  target: string,
+  prediction: Prediction | undefined,
+): Move {
+  const { model, site } = facts
+  const localDisks = localDisksOf(site, numberOf(sid)).length > 0
+  const managed = findManagedGuest(model, sid)
+  if (!managed) return { sid, name, target, ha: false, running, localDisks, bounces: false }
+
+  const openNodeNames = openNodesOf(model).map((openNode) => openNode.name)
+  const isPreferredTarget = preferredNodes(model.affinities, sid, openNodeNames).includes(target)
+  const bounces = prediction?.home === node || (managed.failback && !isPreferredTarget)
+  return { sid, name, target, ha: true, running, localDisks, bounces }
+}
+
+function explainStay(
+  context: DrainContext,
+  guest: ModelGuest,
+  haReason: Stay['why'] | undefined,
+): Pick<Stay, 'why' | 'key'> {
+  const wouldHaMove = haReason === undefined || haReason === 'rule'
+  if (wouldHaMove && fitsNodeInMaintenance(context, guest)) return { why: 'others-in-maintenance', key: '' }
+  if (haReason) return { why: haReason, key: '' }
+
+  // A local disk is the reason only if copying it would help.
+  const obstaclesByTarget = [...context.freeMemory.keys()].map((target) => listObstacles(context, guest, target))
+  const onlyLocalDisks = obstaclesByTarget.find((obstacles) => obstacles.every(({ why }) => why === 'local-disk'))
+  const obstacle = onlyLocalDisks?.[0] ?? obstaclesByTarget.flat().find(({ why }) => why !== 'local-disk')
+  return { why: obstacle?.why ?? 'no-node', key: obstacle?.key ?? '' }
+}
+
+function fitsNodeInMaintenance(context: DrainContext, guest: ModelGuest): boolean {
+  const { model } = context.facts
+  const maintenanceNodes = model.nodes
+    .filter(({ name, intake }) => name !== context.node && intake === 'maintenance')
+    .map(({ name }) => name)
+
+  const isManaged = findManagedGuest(model, guest.sid) !== undefined
+  const targets = isManaged ? allowedNodes(model.affinities, guest.sid, maintenanceNodes) : maintenanceNodes
+  return targets.some((target) => listObstacles(context, guest, target).length === 0)
+}
+
+function listObstacles({ facts, mayCopyDisks }: DrainContext, guest: ModelGuest, target: string) {
+  return findObstacles(facts, guest, target, { isAllowed: mayCopyDisks })
+}
+
+/** HA does not move a guest whose requested state is `ignored`, so that one counts as not managed. */
+function findManagedGuest(model: ClusterModel, sid: string): ManagedGuest | undefined {
+  return model.managed.find((managed) => managed.sid === sid && managed.wanted !== 'ignored')
+}
+
+/** This is added to the HA comment of a guest whose failback was switched off, so that `undrain` finds it in the cluster. */
+const drainMark = (node: string): string => `[quorum: failback off while ${node} is drained]`
 
 /** Whether the drain of any node has disabled the failback that this comment belongs to. */
 export const hasDrainMark = (comment = ''): boolean => comment.includes('[quorum: failback off while ')
 
-export const marked = (comment: string | undefined, node: string): string =>
-  [comment, markOf(node)].filter(Boolean).join(' ')
+export function marked(comment: string | undefined, node: string): string {
+  return comment ? `${comment} ${drainMark(node)}` : drainMark(node)
+}
 
-/** The comment without the mark; undefined: it has none. */
+/** Returns the comment without the mark of this node's drain, if it has that mark. */
 export function unmarked(comment: string | undefined, node: string): string | undefined {
-  if (!comment?.includes(markOf(node))) return undefined
-  return comment.replace(markOf(node), '').trim()
+  if (!comment?.includes(drainMark(node))) return undefined
+  return comment.replace(drainMark(node), '').trim()
 }

@@ -25,34 +25,48 @@ export interface Voters {
   /** What corosync itself says. */
   quorate: boolean
   members: readonly { name: string; online: boolean }[]
-  /** As corosync.conf has them. Empty: not readable, then each member counts one vote. */
-  votes: readonly { name: string; votes: number }[]
-  /** Absent: the cluster has none. */
+  /** The votes in corosync.conf. If that cannot be read, the list is empty and each member counts one vote. */
+  votes: readonly NodeVotes[]
   qdevice?: Qdevice | undefined
+}
+
+interface NodeVotes {
+  name: string
+  votes: number
 }
 
 /** Sums up the votes. A node of `votes` that is no member counts as offline. */
 export function quorumOf({ quorate, members, votes, qdevice }: Voters): Quorum {
-  const online = new Set(members.filter((member) => member.online).map(({ name }) => name))
-  const voters = votes.length > 0 ? votes : members.map(({ name }) => ({ name, votes: 1 }))
-  const here = voters.filter(({ name }) => online.has(name))
-  const expected = sum(voters) + (qdevice?.votes ?? 0)
-  const present = sum(here) + (qdevice?.isConnected ? qdevice.votes : 0)
+  const nodes = votes.length > 0 ? votes : members.map(({ name }) => ({ name, votes: 1 }))
+  const onlineNames = new Set(members.filter(({ online }) => online).map(({ name }) => name))
+  const onlineNodes = nodes.filter(({ name }) => onlineNames.has(name))
+  const offline = nodes.filter(({ name }) => !onlineNames.has(name)).map(({ name }) => name)
+
+  const expected = sumVotes(nodes) + (qdevice?.votes ?? 0)
+  const present = sumVotes(onlineNodes) + (qdevice?.isConnected ? qdevice.votes : 0)
   const needed = Math.floor(expected / 2) + 1
-  const offline = voters.filter(({ name }) => !online.has(name)).map(({ name }) => name)
-  const all = { expected, present, needed, quorate, offline }
-  if (present >= needed !== quorate) return all
-  let margin = -1
-  let left = present
-  for (const { votes } of [...here].sort((a, b) => b.votes - a.votes)) {
-    if (left < needed) break
-    margin += 1
-    left -= votes
-  }
-  return { ...all, margin: Math.max(0, margin) }
+  const quorum: Quorum = { expected, present, needed, quorate, offline }
+
+  const hasMajority = present >= needed
+  if (hasMajority === quorate) quorum.margin = countTolerableFailures(onlineNodes, present - needed)
+  return quorum
 }
 
-/** The votes after a node has failed. Nodes that are offline already stay offline, and quorum does not come back by a failure. */
+/** Assumes the worst case, in which the nodes with the most votes fail first. One node must always remain. */
+function countTolerableFailures(onlineNodes: readonly NodeVotes[], spareVotes: number): number {
+  const failingNodes = onlineNodes.toSorted((a, b) => b.votes - a.votes).slice(0, -1)
+
+  let failureCount = 0
+  let lostVotes = 0
+  for (const { votes } of failingNodes) {
+    lostVotes += votes
+    if (lostVotes > spareVotes) break
+    failureCount += 1
+  }
+  return failureCount
+}
+
+/** Counts the votes after a node has failed. Offline nodes stay offline, and quorum does not come back by a failure. */
 export function quorumWithout(node: string, voters: Voters): Quorum {
   const members = voters.members.map(({ name, online }) => ({ name, online: online && name !== node }))
   const { present, needed } = quorumOf({ ...voters, members })
@@ -66,12 +80,16 @@ export function survivesOneFailure(voters: Voters): boolean {
 }
 
 /**
- * The QDevice as `GET /cluster/config/qdevice` shows it; undefined if the cluster has none. Its votes are in no reply:
- * `pvecm qdevice setup` gives it one for an even number of nodes, else one fewer than there are nodes.
+ * Interprets the answer to `GET /cluster/config/qdevice`, which is empty if the cluster has no QDevice. Its votes are in no
+ * reply: `pvecm qdevice setup` gives it one for an even number of nodes, else one fewer than there are nodes.
  */
-export function qdeviceOf({ state }: { state?: string }, nodes: number): Qdevice | undefined {
+export function qdeviceOf({ state }: { state?: string }, nodeCount: number): Qdevice | undefined {
   if (state === undefined) return undefined
-  return { votes: nodes % 2 === 0 ? 1 : nodes - 1, isConnected: /^connected/i.test(state) }
+
+  const votes = nodeCount % 2 === 0 ? 1 : nodeCount - 1
+  return { votes, isConnected: /^connected/i.test(state) }
 }
 
-const sum = (voters: readonly { votes: number }[]) => voters.reduce((total, { votes }) => total + votes, 0)
+export function sumVotes(nodes: readonly { votes: number }[]): number {
+  return nodes.reduce((sum, { votes }) => sum + votes, 0)
+}

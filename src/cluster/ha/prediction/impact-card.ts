@@ -1,8 +1,9 @@
+// The cards (chat messages) with which the command `impact` answers what the loss of a node or a storage would do.
 import { formatSize } from '../../../core/args.ts'
 import { percentOf } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
 import { fill, type Language } from '../../../core/language.ts'
-import type { Field, Tone } from '../../../core/message.ts'
+import type { Field, State, Table, Tone } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
 import { formatDuration } from '../../../core/time.ts'
@@ -19,94 +20,144 @@ import { predictStorageLoss, storageImpact } from './storage-cut.ts'
 
 interface NodeFacts {
   look: SiteLook
-  /** What of Quorum runs on the node. */
+  /** The parts of Quorum itself that run on the node. */
   ownParts: readonly ('bot' | 'redis')[]
   isHaDisarmed: boolean
 }
 
-const mostVerdicts = 2
+interface Reader {
+  words: Words
+  language: Language
+}
+
+const maxVerdictsInTitle = 2
 const seriousObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'ceph-unsafe']
 
-/** What would happen if a node failed or was shut down. */
-export function nodeImpactCard(
-  stop: NodeStop,
-  { look, ownParts, isHaDisarmed }: NodeFacts,
-  reader: { words: Words; language: Language },
-): Answer {
+/** Shows what would happen if a node failed or was shut down. */
+export function nodeImpactCard(stop: NodeStop, facts: NodeFacts, reader: Reader): Answer {
   const { words } = reader
-  const { card, titles } = words.ha.impact
-  const { impact, cephLoss, objections } = stop
-  const { node, kind, after, memory, down, isMaster } = impact
-  const predictions = impact.predictions.filter(({ outcome }) => outcome !== 'off')
-  const has = (outcome: Prediction['outcome']) => predictions.some((one) => one.outcome === outcome)
-  const isBad = objections.some((one) => seriousObjections.includes(one)) || ownParts.length > 0 || has('down')
-  const isOdd =
-    after.margin === 0 ||
-    objections.includes('quorum-unknown') ||
-    has('waits') ||
-    cephLoss.verdict === 'stays-degraded' ||
-    has('unknown') ||
-    predictions.some(({ tight, replica }) => tight || replica === 'stale')
-  const isSudden = kind === 'power' || kind === 'network'
-  // The same sentences that `why` and the incident card show after the failure.
+  const { card: labels, titles } = words.ha.impact
+  const { node, kind } = stop.impact
+
+  const card: Answer = {
+    title: addVerdicts(fill(titles[kind], { node }), listVerdicts(stop, words)),
+    state: rateNodeStop(stop, facts),
+    text: summarizeNodeStop(stop, facts, reader),
+    fields: listNodeFields(stop, facts, reader),
+  }
+
+  const rows = listAffected(stop.impact).map((prediction) => [
+    nameGuest(prediction),
+    ...predictionCells(prediction, words),
+  ])
+  if (rows.length > 0) card.table = tabulate([labels.guest, labels.predicted, labels.why], rows, words)
+
+  return card
+}
+
+/** Guests that are stopped already lose nothing. */
+const listAffected = ({ predictions }: Impact): Prediction[] => predictions.filter(({ outcome }) => outcome !== 'off')
+
+const isSudden = ({ kind }: Impact): boolean => kind === 'power' || kind === 'network'
+
+function listVerdicts({ impact, objections }: NodeStop, words: Words): string[] {
+  const texts = words.ha.impact.verdicts
+  const verdicts: string[] = []
+  if (objections.includes('quorum-lost')) verdicts.push(texts.quorumLost)
+  if (objections.includes('quorum-unknown')) verdicts.push(texts.quorumUnknown)
+  if (objections.includes('ceph-unsafe')) verdicts.push(texts.cephUnsafe)
+
+  // Without quorum or Ceph, guests on other nodes are affected too, so a count of this node's would mislead.
+  return verdicts.length > 0 ? verdicts : countOutcomes(listAffected(impact), words)
+}
+
+function rateNodeStop({ impact, cephLoss, objections }: NodeStop, { ownParts }: NodeFacts): State {
+  const predictions = listAffected(impact)
+  const outcomes = predictions.map(({ outcome }) => outcome)
+
+  const hasSeriousObjection = objections.some((objection) => seriousObjections.includes(objection))
+  if (hasSeriousObjection || ownParts.length > 0 || outcomes.includes('down')) return 'failed'
+
+  const isQuorumAtRisk = impact.after.margin === 0 || objections.includes('quorum-unknown')
+  const isRecoveryUncertain = outcomes.includes('waits') || outcomes.includes('unknown')
+  const isRecoveryFlawed = predictions.some(({ tight, replica }) => tight || replica === 'stale')
+  if (isQuorumAtRisk || isRecoveryUncertain || isRecoveryFlawed) return 'warning'
+
+  return cephLoss.verdict === 'stays-degraded' ? 'warning' : 'ok'
+}
+
+function summarizeNodeStop({ impact, cephLoss, objections }: NodeStop, facts: NodeFacts, reader: Reader): string {
+  if (!isSafeLoss(cephLoss)) return impactCaveats[reader.language]
+
+  const { card: labels } = reader.words.ha.impact
+  const { node, kind, after, isMaster } = impact
+  const predictions = listAffected(impact)
+  if (predictions.length === 0) return labels.nobody
+
+  const disclaimer = fill(labels.prediction, { node, kind })
+  if (!isSudden(impact) || objections.includes('quorum-unknown')) return disclaimer
+
+  // These are the same sentences that `why` and the incident card show after the failure.
   const { broken, next } = describeOutlook(
     {
       node: { name: node, state: 'offline', isManager: isMaster, isOff: kind !== 'network' },
       guests: predictions.flatMap(outlookOf),
       hasQuorum: after.quorate,
-      isHaDisarmed,
+      isHaDisarmed: facts.isHaDisarmed,
     },
     reader,
   )
-  const summary = isSudden && !objections.includes('quorum-unknown') ? [broken, next].filter(Boolean).join(' ') : ''
-  const hasDowntime = !isSudden && has('moves')
-  const downtime = { from: formatDuration(down.from), to: formatDuration(down.to) }
-  const unread = [...(look.votes ? [] : ['corosync.conf']), ...(look.options ? [] : ['datacenter.cfg'])]
-  const text =
-    predictions.length === 0 ? card.nobody : [summary, fill(card.prediction, { node, kind })].filter(Boolean).join('\n')
+  const summary = [broken, next].filter(Boolean).join(' ')
+  return summary === '' ? disclaimer : `${summary}\n${disclaimer}`
+}
 
-  const verdicts: string[] = []
-  if (objections.includes('quorum-lost')) verdicts.push(words.ha.impact.verdicts.quorumLost)
-  if (objections.includes('quorum-unknown')) verdicts.push(words.ha.impact.verdicts.quorumUnknown)
-  if (objections.includes('ceph-unsafe')) verdicts.push(words.ha.impact.verdicts.cephUnsafe)
-  // Without quorum or Ceph, guests on other nodes are affected too, so a count of this node's would mislead.
-  if (verdicts.length === 0) verdicts.push(...countOutcomes(predictions, words))
+function listNodeFields(stop: NodeStop, { look, ownParts }: NodeFacts, { words, language }: Reader): Field[] {
+  const { card: labels } = words.ha.impact
+  const { impact, cephLoss } = stop
+  const fields: Field[] = [{ name: labels.quorum, value: describeQuorumAfter(stop, words) }]
+  fields.push(...lossFields(cephLoss, language))
 
-  return {
-    title: withVerdicts(fill(titles[kind], { node }), verdicts),
-    state: isBad ? 'failed' : isOdd ? 'warning' : 'ok',
-    text: isSafeLoss(cephLoss) ? text : impactCaveats[reader.language],
-    fields: [
-      { name: card.quorum, value: describeQuorumAfter(stop, words) },
-      ...lossFields(cephLoss, reader.language),
-      ...(isMaster && after.quorate ? [{ name: card.manager, value: fill(card.managerHere, { node }) }] : []),
-      ...(hasDowntime ? [{ name: card.downtime, value: fill(card.downtimeIs, downtime) }] : []),
-      ...ownParts.map((part) => ({ name: card.lives, value: part === 'bot' ? card.livesBot : card.livesRedis })),
-      ...memory.filter((one) => one.after > one.before).map((one) => memoryField(one, words)),
-      ...unread.map((what) => ({ name: words.say.warning, value: fill(card.unread, { what }) })),
-    ],
-    ...predictionTable([card.guest, card.predicted, card.why], predictions, (prediction) => [
-      titleOf(prediction),
-      ...predictionCells(prediction, words),
-    ]),
+  if (impact.isMaster && impact.after.quorate) {
+    fields.push({ name: labels.manager, value: fill(labels.managerHere, { node: impact.node }) })
   }
+
+  const hasPlannedDowntime = !isSudden(impact) && impact.predictions.some(({ outcome }) => outcome === 'moves')
+  if (hasPlannedDowntime) {
+    const downtime = { from: formatDuration(impact.down.from), to: formatDuration(impact.down.to) }
+    fields.push({ name: labels.downtime, value: fill(labels.downtimeIs, downtime) })
+  }
+
+  for (const part of ownParts) {
+    fields.push({ name: labels.lives, value: part === 'bot' ? labels.livesBot : labels.livesRedis })
+  }
+
+  for (const nodeMemory of impact.memory) {
+    if (nodeMemory.after > nodeMemory.before) fields.push(describeMemory(nodeMemory, words))
+  }
+
+  if (!look.votes) fields.push({ name: words.say.warning, value: fill(labels.unread, { what: 'corosync.conf' }) })
+  if (!look.options) fields.push({ name: words.say.warning, value: fill(labels.unread, { what: 'datacenter.cfg' }) })
+
+  return fields
 }
 
 function describeQuorumAfter({ impact: { before, after }, objections }: NodeStop, words: Words): string {
   if (!hasLoweredVotes(before)) return describeQuorum(after, words)
+
   const { loweredLost, loweredUnknown } = words.ha.impact.card
   return fill(objections.includes('quorum-unknown') ? loweredUnknown : loweredLost, { present: after.present })
 }
 
-function memoryField({ node, before, after, max }: Impact['memory'][number], words: Words): Field {
+function describeMemory({ node, before, after, max }: Impact['memory'][number], words: Words): Field {
   const { memory, memoryIs, over } = words.ha.impact.card
-  const values = { before: formatSize(before), after: formatSize(after), max: formatSize(max) }
-  const field: Field = { name: fill(memory, { node }), value: `${fill(memoryIs, values)}${after > max ? over : ''}` }
+  const usage = fill(memoryIs, { before: formatSize(before), after: formatSize(after), max: formatSize(max) })
+
+  const field: Field = { name: fill(memory, { node }), value: after > max ? `${usage}${over}` : usage }
   if (max > 0) field.percent = percentOf(after, max)
   return field
 }
 
-const titleOf = ({ name, sid }: Prediction) => `${name} (${sid})`
+const nameGuest = ({ name, sid }: Prediction): string => `${name} (${sid})`
 
 export const outcomeTones: Record<Prediction['outcome'], Tone> = {
   stays: 'good',
@@ -125,52 +176,59 @@ function predictionCells(prediction: Prediction, words: Words): [Cell, string] {
   return [{ text, tone: outcomeTones[prediction.outcome] }, why]
 }
 
-/** The guest and its prediction lead. They are the first column and the last but one. */
-function predictionTable(
-  columns: string[],
-  predictions: readonly Prediction[],
-  row: (of: Prediction) => (string | Cell)[],
-): Pick<Answer, 'table'> {
-  if (predictions.length === 0) return {}
-  return { table: tableOf(columns, predictions.map(row), [columns[0]!, columns.at(-2)!]) }
+/** People see the columns with the guest and its predicted outcome first. */
+function tabulate(columns: string[], rows: (string | Cell)[][], words: Words): Table {
+  const { guest, predicted } = words.ha.impact.card
+  return tableOf(columns, rows, [guest, predicted])
 }
 
-/** How many guests each outcome has, the worst first. */
+/** Says how many guests each outcome has, the worst first. */
 function countOutcomes(predictions: readonly Prediction[], words: Words): string[] {
   const outcomes = predictions.map(({ outcome }) => (['migrates', 'relocates'].includes(outcome) ? 'moves' : outcome))
-  return (['down', 'stalls', 'waits', 'unknown', 'moves'] as const).flatMap((outcome) => {
-    const count = outcomes.filter((one) => one === outcome).length
-    return count === 0 ? [] : [fill(words.ha.impact.verdicts[outcome], { count })]
-  })
+
+  const verdicts: string[] = []
+  for (const outcome of ['down', 'stalls', 'waits', 'unknown', 'moves'] as const) {
+    const count = outcomes.filter((candidate) => candidate === outcome).length
+    if (count > 0) verdicts.push(fill(words.ha.impact.verdicts[outcome], { count }))
+  }
+  return verdicts
 }
 
-const withVerdicts = (title: string, verdicts: readonly string[]): string =>
-  verdicts.length === 0 ? title : `${title}: ${verdicts.slice(0, mostVerdicts).join(', ')}`
+function addVerdicts(title: string, verdicts: readonly string[]): string {
+  if (verdicts.length === 0) return title
+  return `${title}: ${verdicts.slice(0, maxVerdictsInTitle).join(', ')}`
+}
 
-/** What would happen if a storage failed: for one node, which alone loses it, or for all. */
+/** Shows what would happen if a storage failed: for one node, which alone loses it, or for all. */
 export function storageImpactCard(storage: string, node: string | undefined, look: SiteLook, words: Words): Answer {
-  const { card, titles } = words.ha.impact
+  const { card: labels, titles } = words.ha.impact
   const model = modelCluster(look)
-  const gone = goneWith(look.storages, storage)
-  const others = gone.slice(1)
-  const failsWith = others.length === 0 ? [] : [{ name: card.storageWith, value: others.join(', ') }]
+  const lostStorages = goneWith(look.storages, storage)
+
+  const fields: Field[] = []
+  const otherLostStorages = lostStorages.slice(1)
+  if (otherLostStorages.length > 0) fields.push({ name: labels.storageWith, value: otherLostStorages.join(', ') })
+
   if (node !== undefined) {
-    const { predictions } = storageImpact(model, { storage, gone, node })
+    const { predictions } = storageImpact(model, { storage, gone: lostStorages, node })
     return {
       ...describeGuests(predictions, look, words),
-      title: withVerdicts(fill(titles.storage, { node, storage }), countOutcomes(predictions, words)),
-      text: fill(card.storageHolds, { node, storage }),
-      fields: failsWith,
+      title: addVerdicts(fill(titles.storage, { node, storage }), countOutcomes(predictions, words)),
+      text: fill(labels.storageHolds, { node, storage }),
+      fields,
     }
   }
-  const all = predictStorageLoss(model, { storage, gone })
-  const predictions = all.filter(({ code }) => code !== 'elsewhere' && code !== 'is-off')
-  const nodes = look.storages.find((one) => one.storage === storage)?.nodes ?? look.ha.nodes.map(({ name }) => name)
+
+  const allPredictions = predictStorageLoss(model, { storage, gone: lostStorages })
+  const predictions = allPredictions.filter(({ code }) => code !== 'elsewhere' && code !== 'is-off')
+
+  const storageConfig = look.storages.find((config) => config.storage === storage)
+  const nodeNames = storageConfig?.nodes ?? look.ha.nodes.map(({ name }) => name)
   return {
     ...describeGuests(predictions, look, words),
-    title: withVerdicts(fill(card.storageTitle, { storage }), countOutcomes(predictions, words)),
-    text: predictions.length > 0 ? card.storageHint : card.storageNobody,
-    fields: [{ name: card.storageSeen, value: nodes.join(', ') }, ...failsWith],
+    title: addVerdicts(fill(labels.storageTitle, { storage }), countOutcomes(predictions, words)),
+    text: predictions.length > 0 ? labels.storageHint : labels.storageNobody,
+    fields: [{ name: labels.storageSeen, value: nodeNames.join(', ') }, ...fields],
   }
 }
 
@@ -179,18 +237,21 @@ function describeGuests(
   { ha }: SiteLook,
   words: Words,
 ): Pick<Answer, 'state' | 'table'> {
-  const { card } = words.ha.impact
-  const managed = new Set(ha.managed.map(({ sid }) => sid))
-  const isAffected = predictions.some(
+  if (predictions.length === 0) return { state: 'ok' }
+
+  const isAnyAffected = predictions.some(
     ({ outcome, code }) => outcome === 'stalls' || outcome === 'unknown' || /^(?:iso|off)-/.test(code),
   )
-  return {
-    state: isAffected ? 'warning' : 'ok',
-    ...predictionTable([card.guest, words.labels.node, 'HA', card.predicted, card.why], predictions, (prediction) => [
-      titleOf(prediction),
-      prediction.from,
-      managed.has(prediction.sid) ? words.say.yes : '',
-      ...predictionCells(prediction, words),
-    ]),
-  }
+
+  const { card: labels } = words.ha.impact
+  const managedSids = new Set(ha.managed.map(({ sid }) => sid))
+  const columns = [labels.guest, words.labels.node, 'HA', labels.predicted, labels.why]
+  const rows = predictions.map((prediction) => [
+    nameGuest(prediction),
+    prediction.from,
+    managedSids.has(prediction.sid) ? words.say.yes : '',
+    ...predictionCells(prediction, words),
+  ])
+
+  return { state: isAnyAffected ? 'warning' : 'ok', table: tabulate(columns, rows, words) }
 }

@@ -13,15 +13,19 @@ export type LossKind = (typeof lossKinds)[number]
 export const drillKinds = [...lossKinds, 'storage'] as const
 export type DrillKind = (typeof drillKinds)[number]
 
-/**
- * What happens to a guest when its node fails. `moves`: it fails and HA starts it on another node; `migrates`: live;
- * `relocates`: it is stopped and started on another node; `waits`: down until its node is back; `down`: until a person acts;
- * `off`: it was stopped before. When a storage is lost: `stalls`: blocked until the storage is back; `stays`: not affected;
- * `unknown`: its configuration, or something that it depends on, could not be read.
- */
-export type Outcome = 'moves' | 'migrates' | 'relocates' | 'waits' | 'down' | 'off' | 'stalls' | 'stays' | 'unknown'
+/** What happens to a guest when its node fails or its storage is lost. */
+export type Outcome =
+  | 'moves' // It fails, and HA starts it on another node.
+  | 'migrates' // It is migrated live.
+  | 'relocates' // It is stopped, and started on another node.
+  | 'waits' // It is down until its node is back.
+  | 'down' // It is down until a person acts.
+  | 'off' // It was stopped before.
+  | 'stalls' // It is blocked until the storage is back.
+  | 'stays' // It is not affected by the lost storage.
+  | 'unknown' // Its configuration, or something that it depends on, could not be read.
 
-/** Why: each reason has a text. */
+/** The reason for an outcome, as the key of its text. */
 export type PredictionCode = keyof typeof impactEn.predictions
 
 export interface Prediction {
@@ -52,7 +56,7 @@ export interface Impact {
   storage?: string
   before: Quorum
   after: Quorum
-  /** The node with the HA manager. Absent: there is none now. */
+  /** The node with the HA manager, if there is one now. */
   manager?: string
   /** The HA manager runs on this node, so after a failure another node must take over first: one minute more. */
   isMaster: boolean
@@ -70,76 +74,98 @@ export interface Impact {
 export function impactOf(model: ClusterModel, loss: { node: string; kind: LossKind }): Impact {
   const { node, kind } = loss
   const voters = votersOf(model)
-  const after = quorumWithout(node, voters)
   const manager = model.nodes.find(({ name, online }) => name === model.master && online)?.name
   const isMaster = manager === node
   const predictions = predictGuests(model, loss)
-  return {
+
+  const impact: Impact = {
     node,
     kind,
     before: quorumOf(voters),
-    after,
-    ...(manager === undefined ? {} : { manager }),
+    after: quorumWithout(node, voters),
     isMaster,
     predictions,
-    memory: memoryAfter(model, node, predictions),
-    down: predictDowntime(kind, isMaster),
+    memory: predictMemory(model, node, predictions),
+    down: predictDowntime(kind, { isMaster }),
   }
+  if (manager !== undefined) impact.manager = manager
+  return impact
 }
 
-/** In the order in which the HA manager handles guests, because each one adds load to its new node. */
+/** Guests are predicted in the order in which the HA manager handles them, because each one adds load to its new node. */
 function predictGuests(model: ClusterModel, loss: { node: string; kind: LossKind }): Prediction[] {
   const places: Failure['places'] = {}
   for (const { sid, node, state, wanted } of model.managed) {
     const isIdle = state === 'stopped' || state === 'request_start' || (state === undefined && wanted !== 'started')
     if (node !== undefined) places[sid] = { node, idle: isIdle }
   }
+
   const online = openNodesOf(model)
     .map(({ name }) => name)
     .filter((name) => name !== loss.node)
   const quorum = predictQuorum(loss.node, votersOf(model))
+
   const guests = model.guests.filter(({ node }) => node === loss.node).toSorted((a, b) => (a.sid < b.sid ? -1 : 1))
   return guests.map((guest) => {
     const prediction = predictGuest(model, guest, { ...loss, places, online, quorum })
-    const { sid, to } = prediction
-    if (to !== undefined) places[sid] = { node: to, idle: places[sid]?.idle ?? false }
+    const { sid, to: target } = prediction
+    if (target !== undefined) places[sid] = { node: target, idle: places[sid]?.idle ?? false }
     return prediction
   })
 }
 
-function memoryAfter(
+function predictMemory(
   { nodes, guests }: ClusterModel,
-  failed: string,
+  failedNode: string,
   predictions: readonly Prediction[],
 ): Impact['memory'] {
-  return nodes
-    .filter(({ name, online }) => online && name !== failed)
-    .map(({ name, memory, maxMemory }) => {
-      const coming = predictions.filter(({ to, outcome }) => to === name && outcome !== 'down' && outcome !== 'off')
-      const more = coming.reduce((all, { sid }) => all + (guests.find((one) => one.sid === sid)?.memory ?? 0), 0)
-      return { node: name, before: memory, after: memory + more, max: maxMemory }
-    })
+  const remainingNodes = nodes.filter(({ name, online }) => online && name !== failedNode)
+  const recovered = predictions.filter(({ outcome }) => outcome !== 'down' && outcome !== 'off')
+
+  return remainingNodes.map(({ name, memory, maxMemory }) => {
+    const arrivingGuests = guests.filter((guest) => recovered.some(({ sid, to }) => sid === guest.sid && to === name))
+    const addedBytes = arrivingGuests.reduce((sum, guest) => sum + guest.memory, 0)
+    return { node: name, before: memory, after: memory + addedBytes, max: maxMemory }
+  })
 }
 
-/** Seconds until guests start on another node. After a planned shutdown HA need not wait for the lock of the node to expire. */
-function predictDowntime(kind: LossKind, isMaster: boolean): RecoveryTime {
+function predictDowntime(kind: LossKind, { isMaster }: { isMaster: boolean }): RecoveryTime {
   if (kind === 'migrate') return { from: 0, to: 0 }
   if (kind === 'power' || kind === 'network') return recoveryTime(isMaster)
+
+  // After a planned shutdown HA need not wait for the lock of the node to expire.
   return { from: isMaster ? 60 : 55, to: recoveryTime(isMaster).to }
 }
 
-/** A prediction as input for `describeOutlook`. Empty: the guest is stopped, HA has not picked it up yet, or nothing can be promised. */
+/**
+ * Converts a prediction into input for `describeOutlook`. The list is empty if the guest is stopped, if HA has not picked it
+ * up yet, or if nothing can be promised.
+ */
 export function outlookOf(prediction: Prediction): OutlookGuest[] {
-  const { sid, name, to, possibleTargets, outcome, code } = prediction
-  const guest = { guest: sid, name }
+  const { sid, name, to: target, possibleTargets, outcome, code } = prediction
   if (outcome === 'off' || outcome === 'unknown' || code === 'not-taken') return []
-  if (code === 'not-ha' || code === 'not-ha-boots' || code === 'ignored') return [guest]
-  if (code === 'in-error') return [{ ...guest, haState: 'error' }]
-  if (code === 'is-frozen') return [{ ...guest, haState: 'freeze' }]
-  if (code === 'in-maintenance') return [{ ...guest, haState: 'started', waitsForMaintenance: true }]
-  if (code === 'strict' || code === 'apart' || code === 'no-node') return [{ ...guest, haState: 'recovery' }]
 
-  const started: OutlookGuest = { ...guest, haState: 'started' }
-  if (outcome === 'down' && (to ?? possibleTargets) !== undefined) return [{ ...started, isTied: true }]
-  return [to === undefined ? started : { ...started, target: to }]
+  const guest = { guest: sid, name }
+  switch (code) {
+    case 'not-ha':
+    case 'not-ha-boots':
+    case 'ignored':
+      return [guest]
+    case 'in-error':
+      return [{ ...guest, haState: 'error' }]
+    case 'is-frozen':
+      return [{ ...guest, haState: 'freeze' }]
+    case 'in-maintenance':
+      return [{ ...guest, haState: 'started', waitsForMaintenance: true }]
+    case 'strict':
+    case 'apart':
+    case 'no-node':
+      return [{ ...guest, haState: 'recovery' }]
+  }
+
+  const startedGuest: OutlookGuest = { ...guest, haState: 'started' }
+  const hasTarget = target !== undefined || possibleTargets !== undefined
+  if (outcome === 'down' && hasTarget) startedGuest.isTied = true
+  else if (target !== undefined) startedGuest.target = target
+  return [startedGuest]
 }

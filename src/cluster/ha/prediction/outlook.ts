@@ -1,3 +1,4 @@
+// Puts the outlook of a failed node into words: what is broken, what happens next by itself, and what a person should do.
 import { fill, type Language, type Values } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
@@ -8,9 +9,9 @@ export interface OutlookNode {
   name: string
   /** `fenced`: HA has its lock, and may start its guests elsewhere. */
   state: 'online' | 'offline' | 'fencing' | 'fenced'
-  /** For how long it has been offline, in seconds; absent: unknown. */
+  /** For how long it has been offline, if that is known. */
   offlineSeconds?: number
-  /** The HA manager ran on it. Absent: unknown. */
+  /** Whether the HA manager ran on it, if that is known. */
   isManager?: boolean
   /** It is known to be off. Otherwise an offline node may be running without a network, and so may its guests. */
   isOff?: boolean
@@ -20,12 +21,12 @@ export interface OutlookNode {
 
 /** A guest that runs on the node, or ran there when the node failed. Leave out those that run elsewhere by now. */
 export interface OutlookGuest {
-  /** `vm:100`. */
+  /** Its id in HA, such as `vm:100`. */
   guest: string
   name?: string | undefined
   /** As read last. On a node that is not online it is ignored: Proxmox keeps such guests `running` for a minute. */
   running?: boolean | undefined
-  /** Proxmox's HA state (`started`, `error`, `recovery`, `freeze`…); absent: not managed by HA. */
+  /** Proxmox's HA state, such as `started`, `error` or `freeze`. A guest that HA does not manage has none. */
   haState?: string | undefined
   /** The node on which HA is expected to restart it, where that is predicted. */
   target?: string
@@ -49,9 +50,9 @@ export interface OutlookFacts {
 
 /** What people want to know of a failure, in this order. Each part is one or more sentences. */
 export interface Outlook {
-  /** What is broken for users; empty: nothing is. */
+  /** What is broken for users, if anything. */
   broken: string
-  /** What happens next by itself, and when; empty: nothing does. */
+  /** What happens next by itself and when, if anything. */
   next: string
   /** What the reader should do, or "Nothing to do." */
   action: string
@@ -76,128 +77,85 @@ export function recoveryTime(isManager?: boolean): RecoveryTime {
 /** What will become of a guest that needs something to happen. */
 type Forecast = keyof Words['ha']['outlook']['forecasts']
 
-/**
- * Says what is broken, what happens next and what to do about a node and its guests. Incident cards, `why` and `impact`
- * all use it, so that they agree.
- */
-export function describeOutlook(facts: OutlookFacts, reader: { words: Words; language: Language }): Outlook {
-  const { node, guests, hasQuorum } = facts
-  const { outlook } = reader.words.ha
-  const list = (some: readonly OutlookGuest[]) => listNames(some, reader)
-  const down = guests.filter((guest) => isDown(guest, node))
+/** Guests about which one sentence can be said. */
+interface ForecastGroup {
+  forecast: Forecast
+  target: string | undefined
+  guests: OutlookGuest[]
+}
+
+interface Reader {
+  words: Words
+  language: Language
+}
+
+/** Sentences that say what to do, and the commands that do it. */
+interface Advice {
+  actions: string[]
+  commands: string[]
+}
+
+/** Incident cards, `why` and `impact` all describe a node and its guests with this function, so that they agree. */
+export function describeOutlook(facts: OutlookFacts, reader: Reader): Outlook {
+  const { node, hasQuorum } = facts
+  const texts = reader.words.ha.outlook
   const groups = groupByForecast(facts)
-  const next: string[] = hasQuorum ? [] : [outlook.withoutQuorum]
-  const actions: string[] = hasQuorum ? [] : [outlook.restoreQuorum]
-  const commands: string[] = hasQuorum ? [] : ['quorum']
-  for (const { forecast, target, some } of groups) {
-    const values: Values = {
-      guests: list(some),
-      node: node.name,
-      target: target ?? outlook.anotherNode,
-      when: describeWait(secondsToRecovery(node), reader.words),
-    }
-    const many: Partial<Record<Forecast, string>> = some.length === 1 ? {} : outlook.forecastsMany
-    const action = (outlook.actions as Partial<Record<Forecast, string>>)[forecast]
-    next.push(fill(many[forecast] ?? outlook.forecasts[forecast], values))
-    if (action !== undefined) actions.push(fill(action, values))
-    for (const { guest } of some) {
-      const [type, vmid] = guest.split(':')
-      commands.push(...(commandsFor[forecast] ?? []).map((line) => fill(line, { type, vmid, node: node.name })))
-    }
+
+  const nextSentences: string[] = []
+  const advice: Advice = { actions: [], commands: [] }
+  if (!hasQuorum) {
+    nextSentences.push(texts.withoutQuorum)
+    advice.actions.push(texts.restoreQuorum)
+    advice.commands.push('quorum')
   }
-  const isRecovering = groups.some(({ forecast }) => forecast === 'restarts')
-  const isRebooting = groups.some(({ forecast }) => forecast === 'frozen')
-  const isOffline = node.state !== 'online'
-  const isUnreachable = isOffline && !node.isOff
-  const wake = `node wake ${node.name}`
-  const dependsOnNode = commands.includes(wake)
-  if (isUnreachable || (isOffline && actions.length === 0 && !isRecovering)) commands.push(wake)
-  if (isUnreachable) actions.unshift(fill(outlook.checkNode, { node: node.name }))
-  else if (commands.includes(wake) && hasQuorum && !isRebooting)
-    actions.unshift(fill(outlook.powerOn, { node: node.name }))
-  const needsPerson = commands.includes(wake) && facts.manualPowerNodes?.includes(node.name) === true
-  if (needsPerson && !isRebooting) actions.push(fill(outlook.powerOnByHand, { node: node.name }))
-  if (dependsOnNode) commands.push(`node recover ${node.name}`)
-  const [one, many] = isUnreachable ? [outlook.unknown, outlook.unknownMany] : [outlook.down, outlook.downMany]
+
+  for (const group of groups) {
+    const { sentence, action } = describeGroup(group, node, reader)
+    nextSentences.push(sentence)
+    if (action !== undefined) advice.actions.push(action)
+    advice.commands.push(...listCommands(group, node))
+  }
+
+  const { actions, commands } = addNodeAdvice(advice, facts, groups, reader)
   return {
-    broken: down.length === 0 ? '' : fill(down.length === 1 ? one : many, { guests: list(down) }),
-    next: next.join(' '),
-    action: actions.join(' ') || outlook.nothingToDo,
-    commands: [...new Set(commands)].filter((line) => !needsPerson || line !== wake),
+    broken: describeDownGuests(facts, reader),
+    next: nextSentences.join(' '),
+    action: actions.join(' ') || texts.nothingToDo,
+    commands: [...new Set(commands)],
   }
 }
 
-/** `next` and `action` as the fields of a card; the commands stand below the action. */
-export function outlookFields({ next, action, commands }: Outlook, { ha }: Words): Field[] {
-  const { labels } = ha.outlook
-  const lines = commands.map((line) => `\`/pve ${line}\``)
-  return [
-    ...(next === '' ? [] : [{ name: labels.next, value: next }]),
-    { name: labels.action, value: [action, ...lines].join('\n') },
-  ]
+function describeDownGuests({ node, guests }: OutlookFacts, reader: Reader): string {
+  const downGuests = guests.filter((guest) => isDown(guest, node))
+  if (downGuests.length === 0) return ''
+
+  const texts = reader.words.ha.outlook
+  const values = { guests: listNames(downGuests, reader) }
+  const isSingle = downGuests.length === 1
+  if (mayStillRun(node)) return fill(isSingle ? texts.unknown : texts.unknownMany, values)
+  return fill(isSingle ? texts.down : texts.downMany, values)
 }
 
-/** HA states of guests that are stopped because somebody wants that. */
-const stoppedOnRequest = new Set(['stopped', 'disabled', 'request_stop', 'stopping'])
-
-/** Whether users miss the guest. */
-export function isDown({ running, haState }: OutlookGuest, node: OutlookNode): boolean {
-  if (stoppedOnRequest.has(haState ?? '')) return false
-  return node.state !== 'online' || running === false
-}
-
-function groupByForecast(facts: OutlookFacts) {
-  const groups: { forecast: Forecast; target: string | undefined; some: OutlookGuest[] }[] = []
-  for (const guest of facts.guests) {
-    const forecast = forecastOf(guest, facts)
-    if (forecast === undefined) continue
-    const target = forecast === 'restarts' ? guest.target : undefined
-    const group = groups.find((one) => one.forecast === forecast && one.target === target)
-    if (group) group.some.push(guest)
-    else groups.push({ forecast, target, some: [guest] })
+function describeGroup({ forecast, target, guests }: ForecastGroup, node: OutlookNode, reader: Reader) {
+  const texts = reader.words.ha.outlook
+  const values: Values = {
+    guests: listNames(guests, reader),
+    node: node.name,
+    target: target ?? texts.anotherNode,
+    when: describeWait(secondsToRecovery(node), reader.words),
   }
-  return groups
-}
 
-/** Undefined: it runs, or is stopped on request, or waits for quorum as everything does. */
-function forecastOf(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: OutlookFacts): Forecast | undefined {
-  const { haState } = guest
-  const isOnline = node.state === 'online'
-  if (haState === 'error') return 'error'
-  if (!isDown(guest, node)) return undefined
-  if (haState === undefined || haState === 'ignored') return isOnline ? 'needsStart' : 'needsNode'
-  if (!hasQuorum) return undefined
-  if (isHaDisarmed) return 'disarmed'
-  if (haState === 'freeze') return isOnline ? 'unfreezes' : 'frozen'
-  // With `ha-rebalance-on-start`, HA chooses the node of a requested start again.
-  if (isOnline && haState.startsWith('request_start')) return 'startsOnRequest'
-  if (isOnline) return node.isBack ? 'startsAfterFailure' : 'starts'
-  if (guest.waitsForMaintenance) return 'maintenance'
-  if (haState === 'recovery') return 'noTarget'
-  if (guest.isTied) return 'tied'
-  if (secondsToRecovery(node).to === 0) return 'overdue'
-  return guest.isStartUnverified ? 'mayRestart' : 'restarts'
-}
+  const pluralTexts: Partial<Record<Forecast, string>> = texts.forecastsMany
+  const pluralText = guests.length > 1 ? pluralTexts[forecast] : undefined
+  const sentence = fill(pluralText ?? texts.forecasts[forecast], values)
 
-/** What is left of the recovery; a node that is being fenced has been offline for a minute at least. */
-function secondsToRecovery({ state, offlineSeconds, isManager }: OutlookNode): RecoveryTime {
-  const { from, to } = recoveryTime(isManager)
-  const elapsed = offlineSeconds ?? { online: 0, offline: 0, fencing: 60, fenced: 120 }[state]
-  // HA is about to start them, however long the rest took.
-  if (state === 'fenced') return { from: 0, to: elapsed < to + 60 ? 60 : 0 }
-  return { from: Math.max(0, from - elapsed), to: Math.max(0, to - elapsed) }
-}
-
-/** `in 2 to 4 minutes`, `within 3 minutes`, `within a minute`. */
-export function describeWait({ from, to }: RecoveryTime, { ha }: Words): string {
-  const { inMinutes, withinMinutes, withinOneMinute } = ha.outlook
-  const [least, most] = [Math.round(from / 60), Math.ceil(to / 60)]
-  if (most <= 1) return withinOneMinute
-  return least < 1 || least >= most ? fill(withinMinutes, { most }) : fill(inMinutes, { least, most })
+  const actionTexts: Partial<Record<Forecast, string>> = texts.actions
+  const actionText = actionTexts[forecast]
+  return { sentence, action: actionText === undefined ? undefined : fill(actionText, values) }
 }
 
 /** What to type for each guest, in this order. */
-const commandsFor: Partial<Record<Forecast, string[]>> = {
+const commandsByForecast: Partial<Record<Forecast, string[]>> = {
   needsStart: ['{type} start {vmid}'],
   needsNode: ['node wake {node}'],
   noTarget: ['node wake {node}'],
@@ -209,25 +167,156 @@ const commandsFor: Partial<Record<Forecast, string[]>> = {
   overdue: ['ha status', 'node wake {node}'],
 }
 
-/** `Quorate: 3 of 3 votes, can lose 1 more node`. */
+function listCommands({ forecast, guests }: ForecastGroup, node: OutlookNode): string[] {
+  const templates = commandsByForecast[forecast] ?? []
+  return guests.flatMap(({ guest }) => {
+    const [type, vmid] = guest.split(':')
+    return templates.map((template) => fill(template, { type, vmid, node: node.name }))
+  })
+}
+
+/** Adds what to do about the node itself to the advice for its guests. */
+function addNodeAdvice(
+  advice: Advice,
+  facts: OutlookFacts,
+  groups: readonly ForecastGroup[],
+  { words }: Reader,
+): Advice {
+  const { node, hasQuorum, manualPowerNodes = [] } = facts
+  const texts = words.ha.outlook
+  const values = { node: node.name }
+  const wakeCommand = `node wake ${node.name}`
+
+  const isRecovering = groups.some(({ forecast }) => forecast === 'restarts')
+  const isRebooting = groups.some(({ forecast }) => forecast === 'frozen')
+  const guestsNeedNode = advice.commands.includes(wakeCommand)
+  const isOnlyNodeDown = node.state !== 'online' && advice.actions.length === 0 && !isRecovering
+  const shouldPowerOn = guestsNeedNode || mayStillRun(node) || isOnlyNodeDown
+  if (!shouldPowerOn) return advice
+
+  const actions = [...advice.actions]
+  if (mayStillRun(node)) actions.unshift(fill(texts.checkNode, values))
+  else if (hasQuorum && !isRebooting) actions.unshift(fill(texts.powerOn, values))
+
+  const commands = [...advice.commands, wakeCommand]
+  if (guestsNeedNode) commands.push(`node recover ${node.name}`)
+  if (!manualPowerNodes.includes(node.name)) return { actions, commands }
+
+  if (!isRebooting) actions.push(fill(texts.powerOnByHand, values))
+  return { actions, commands: commands.filter((command) => command !== wakeCommand) }
+}
+
+/** An offline node that is not known to be off may be running without a network. */
+const mayStillRun = (node: OutlookNode): boolean => node.state !== 'online' && !node.isOff
+
+/** Lays out `next` and `action` as the fields of a card, with the commands below the action. */
+export function outlookFields({ next, action, commands }: Outlook, { ha }: Words): Field[] {
+  const { labels } = ha.outlook
+  const commandLines = commands.map((command) => `\`/pve ${command}\``)
+
+  const fields: Field[] = []
+  if (next !== '') fields.push({ name: labels.next, value: next })
+  fields.push({ name: labels.action, value: [action, ...commandLines].join('\n') })
+  return fields
+}
+
+/** HA states of guests that are stopped because somebody wants that. */
+const stoppedOnRequest = new Set(['stopped', 'disabled', 'request_stop', 'stopping'])
+
+/** Whether the guest should be running and is not. */
+export function isDown({ running, haState }: OutlookGuest, node: OutlookNode): boolean {
+  if (stoppedOnRequest.has(haState ?? '')) return false
+  return node.state !== 'online' || running === false
+}
+
+function groupByForecast(facts: OutlookFacts): ForecastGroup[] {
+  const groups: ForecastGroup[] = []
+
+  for (const guest of facts.guests) {
+    const forecast = findForecast(guest, facts)
+    if (forecast === undefined) continue
+
+    const target = forecast === 'restarts' ? guest.target : undefined
+    const group = groups.find((candidate) => candidate.forecast === forecast && candidate.target === target)
+    if (group) group.guests.push(guest)
+    else groups.push({ forecast, target, guests: [guest] })
+  }
+
+  return groups
+}
+
+/** A guest has no forecast if it runs, is stopped on request, or waits for quorum as everything does. */
+function findForecast(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: OutlookFacts): Forecast | undefined {
+  const { haState } = guest
+  const isOnline = node.state === 'online'
+
+  if (haState === 'error') return 'error'
+  if (!isDown(guest, node)) return undefined
+  if (haState === undefined || haState === 'ignored') return isOnline ? 'needsStart' : 'needsNode'
+
+  if (!hasQuorum) return undefined
+  if (isHaDisarmed) return 'disarmed'
+  if (haState === 'freeze') return isOnline ? 'unfreezes' : 'frozen'
+
+  if (isOnline) {
+    // With `ha-rebalance-on-start`, HA chooses the node of a requested start again.
+    if (haState.startsWith('request_start')) return 'startsOnRequest'
+    return node.isBack ? 'startsAfterFailure' : 'starts'
+  }
+
+  if (guest.waitsForMaintenance) return 'maintenance'
+  if (haState === 'recovery') return 'noTarget'
+  if (guest.isTied) return 'tied'
+  if (secondsToRecovery(node).to === 0) return 'overdue'
+  return guest.isStartUnverified ? 'mayRestart' : 'restarts'
+}
+
+/** For how long a node in each state has been offline at least. */
+const minOfflineSeconds = { online: 0, offline: 0, fencing: 60, fenced: 120 }
+
+/** Computes what is left of the recovery time. It is zero once the recovery is overdue. */
+function secondsToRecovery({ state, offlineSeconds, isManager }: OutlookNode): RecoveryTime {
+  const { from, to } = recoveryTime(isManager)
+  const elapsedSeconds = offlineSeconds ?? minOfflineSeconds[state]
+
+  // Once the node is fenced, HA is about to start its guests, however long the rest took.
+  if (state === 'fenced') return { from: 0, to: elapsedSeconds < to + 60 ? 60 : 0 }
+  return { from: Math.max(0, from - elapsedSeconds), to: Math.max(0, to - elapsedSeconds) }
+}
+
+/** Words a wait like this: `in 2 to 4 minutes`, `within 3 minutes`, `within a minute`. */
+export function describeWait({ from, to }: RecoveryTime, { ha }: Words): string {
+  const { inMinutes, withinMinutes, withinOneMinute } = ha.outlook
+  const least = Math.round(from / 60)
+  const most = Math.ceil(to / 60)
+
+  if (most <= 1) return withinOneMinute
+  if (least < 1 || least >= most) return fill(withinMinutes, { most })
+  return fill(inMinutes, { least, most })
+}
+
+/** Words the votes like this: `Quorate: 3 of 3 votes, can lose 1 more node`. */
 export function describeQuorum(
   { expected, present, needed, quorate, margin }: Omit<Quorum, 'offline'>,
   { ha }: Words,
 ): string {
   const { quorum } = ha.outlook
   const values = { expected, present, needed, margin }
+
   if (!quorate) return fill(present < needed ? quorum.lost : quorum.lostUnclear, values)
   if (margin === undefined) return fill(quorum.unclear, values)
-  const texts = [quorum.canLoseNone, quorum.canLoseOne]
-  return fill(texts[margin] ?? quorum.canLoseMany, values)
+  if (margin === 0) return fill(quorum.canLoseNone, values)
+  return fill(margin === 1 ? quorum.canLoseOne : quorum.canLoseMany, values)
 }
 
-const mostNames = 6
+const maxNameCount = 6
 
-/** `web1, db1 and 3 more`. */
-function listNames(guests: readonly OutlookGuest[], { words, language }: { words: Words; language: Language }): string {
-  const names = guests.slice(0, mostNames).map(({ guest, name }) => name ?? guest)
-  const rest = guests.length - names.length
-  const all = rest > 0 ? [...names, fill(words.ha.outlook.more, { count: rest })] : names
-  return new Intl.ListFormat(language, { type: 'conjunction' }).format(all)
+/** Lists guests like this: `web1, db1 and 3 more`. */
+function listNames(guests: readonly OutlookGuest[], { words, language }: Reader): string {
+  const items = guests.slice(0, maxNameCount).map(({ guest, name }) => name ?? guest)
+
+  const hiddenCount = guests.length - maxNameCount
+  if (hiddenCount > 0) items.push(fill(words.ha.outlook.more, { count: hiddenCount }))
+
+  return new Intl.ListFormat(language, { type: 'conjunction' }).format(items)
 }

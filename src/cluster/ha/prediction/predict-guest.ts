@@ -1,6 +1,6 @@
 import { numberOf } from '../../guests/ha-state.ts'
 import { nodeAffinityOf, resourceAffinitiesOf } from '../affinity.ts'
-import type { ClusterModel, ModelGuest } from '../cluster-model.ts'
+import type { ClusterModel, ManagedGuest, ModelGuest } from '../cluster-model.ts'
 import { chooseNode, findFailbackTarget, findPossibleNodes, type Placement } from '../selection.ts'
 import type { LossKind, Prediction, PredictionCode } from './impact.ts'
 import type { QuorumOutcome } from './quorum-outcome.ts'
@@ -17,7 +17,6 @@ export interface Failure {
   quorum: QuorumOutcome
 }
 
-type Managed = ClusterModel['managed'][number]
 /** What becomes of the guest; `predictGuest` adds which guest it is. */
 type Result = Pick<Prediction, 'outcome' | 'code'> & Partial<Prediction>
 
@@ -25,6 +24,7 @@ type Result = Pick<Prediction, 'outcome' | 'code'> & Partial<Prediction>
 export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: Failure): Prediction {
   const { sid, name, node } = guest
   const result = predict(model, guest, failure)
+
   const values: Prediction['values'] = { node, guest: numberOf(sid), ...result.values }
   if (result.to !== undefined) values.to = result.to
   return { sid, name, from: node, ...result, values }
@@ -34,19 +34,24 @@ export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: Fa
 function predict(model: ClusterModel, guest: ModelGuest, failure: Failure): Result {
   const managed = model.managed.find(({ sid }) => sid === guest.sid)
   const isIgnored = managed?.wanted === 'ignored'
+
   if (!guest.running && (!managed || isIgnored)) return { outcome: 'off', code: 'is-off' }
   if (isIgnored) return { outcome: 'down', code: 'ignored' }
   if (!managed) return guest.onBoot ? { outcome: 'waits', code: 'not-ha-boots' } : { outcome: 'down', code: 'not-ha' }
+
   if (managed.state === 'error') return { outcome: 'down', code: 'in-error' }
-  const isWanted = managed.wanted === 'started' || managed.wanted === 'enabled'
-  if (!isWanted && !guest.running) return predictStopped(model, managed, failure)
+  const shouldRun = managed.wanted === 'started' || managed.wanted === 'enabled'
+  if (!shouldRun && !guest.running) return predictStopped(model, managed, failure)
+
   if (model.disarmed) return { outcome: 'down', code: 'disarmed' }
   if (managed.state === 'freeze') return { outcome: 'waits', code: 'is-frozen' }
   if (managed.node === undefined) return { outcome: 'down', code: 'not-taken' }
-  const action = shutdownAction(model, failure)
+
+  const action = decideShutdownAction(model, failure)
   if (action === 'freeze') return { outcome: 'waits', code: 'frozen', values: { policy: model.policy } }
   if (failure.quorum === 'lost') return { outcome: 'down', code: 'no-quorum' }
   if (failure.quorum === 'unknown') return { outcome: 'unknown', code: 'quorum-unknown' }
+
   return predictPlacement(model, guest, managed, failure, action)
 }
 
@@ -57,7 +62,7 @@ const isInMaintenance = ({ nodes }: ClusterModel, node: string): boolean =>
   nodes.some(({ name, intake }) => name === node && intake === 'maintenance')
 
 /** For a planned shutdown the cluster's shutdown policy decides, unless the node is in maintenance mode. */
-function shutdownAction(model: ClusterModel, { node, kind }: Pick<Failure, 'node' | 'kind'>): ShutdownAction {
+function decideShutdownAction(model: ClusterModel, { node, kind }: Pick<Failure, 'node' | 'kind'>): ShutdownAction {
   const { policy } = model
   if (kind === 'power' || kind === 'network') return 'recover'
   if (kind === 'migrate' || policy === 'migrate' || isInMaintenance(model, node)) return 'migrate'
@@ -66,23 +71,21 @@ function shutdownAction(model: ClusterModel, { node, kind }: Pick<Failure, 'node
 }
 
 /** HA moves a stopped guest as well, so that it can be started; a disabled or frozen one stays. */
-function predictStopped(model: ClusterModel, { sid, wanted, node, state }: Managed, failure: Failure): Result {
-  const isMoved =
-    wanted === 'stopped' &&
-    node !== undefined &&
-    state !== 'freeze' &&
-    failure.quorum === 'kept' &&
-    !model.disarmed &&
-    shutdownAction(model, failure) === 'recover'
-  const targets = isMoved ? findPossibleNodes({ ...failure, sid, affinities: model.affinities }, model.scheduler) : []
-  return { outcome: 'off', code: 'is-off', ...targetOf(targets) }
+function predictStopped(model: ClusterModel, { sid, wanted, node, state }: ManagedGuest, failure: Failure): Result {
+  const isMovable = wanted === 'stopped' && node !== undefined && state !== 'freeze'
+  const isHaWorking = failure.quorum === 'kept' && !model.disarmed
+  const isMoved = isMovable && isHaWorking && decideShutdownAction(model, failure) === 'recover'
+  if (!isMoved) return { outcome: 'off', code: 'is-off' }
+
+  const targets = findPossibleNodes({ ...failure, sid, affinities: model.affinities }, model.scheduler)
+  return { outcome: 'off', code: 'is-off', ...toTargetFields(targets) }
 }
 
-/** A single possible node is certain. */
-function targetOf(nodes: string[]): Pick<Prediction, 'to' | 'possibleTargets'> {
-  const [to] = nodes
-  if (to === undefined) return {}
-  return nodes.length === 1 ? { to } : { possibleTargets: nodes.toSorted() }
+/** If only one node is possible, it is the certain target. */
+function toTargetFields(nodes: string[]): Pick<Prediction, 'to' | 'possibleTargets'> {
+  if (nodes.length === 0) return {}
+  if (nodes.length === 1) return { to: nodes[0]! }
+  return { possibleTargets: nodes.toSorted() }
 }
 
 /** The nodes on which HA may try to start a guest. */
@@ -96,99 +99,125 @@ interface Attempts {
   mayGiveUp: boolean
 }
 
-/** Follows the HA manager: it chooses a node and, if the start fails there, tries others. Of an open choice the worst counts. */
+/**
+ * Follows the HA manager: it chooses a node and, if the start fails there, tries others. Where several nodes are possible,
+ * the worst case is assumed.
+ */
 function followAttempts(
-  choose: (tried: readonly string[]) => string[],
+  chooseNodes: (triedNodes: readonly string[]) => string[],
   blockers: readonly StartBlocker[],
-  mostTries: number,
+  maxTryCount: number,
 ): Attempts {
-  const first = choose([])
+  const first = chooseNodes([])
   const targets = new Set<string>()
   const failed: string[] = []
-  while (failed.length < mostTries) {
-    const possible = choose(failed)
-    if (possible.length === 0) break
-    for (const node of possible) if (!findBlocker(blockers, node)) targets.add(node)
 
-    const blocked = possible.find((node) => !targets.has(node))
-    if (blocked === undefined) return { first, targets: [...targets], failed, mayGiveUp: false }
-    failed.push(blocked)
+  while (failed.length < maxTryCount) {
+    const possibleNodes = chooseNodes(failed)
+    if (possibleNodes.length === 0) break
+
+    for (const node of possibleNodes) {
+      if (!findBlocker(blockers, node)) targets.add(node)
+    }
+
+    const blockedNode = possibleNodes.find((node) => !targets.has(node))
+    if (blockedNode === undefined) return { first, targets: [...targets], failed, mayGiveUp: false }
+    failed.push(blockedNode)
   }
+
   return { first, targets: [...targets], failed, mayGiveUp: true }
 }
 
 function predictPlacement(
   model: ClusterModel,
   guest: ModelGuest,
-  managed: Managed,
+  managed: ManagedGuest,
   failure: Failure,
   action: ShutdownAction,
 ): Result {
   const { sid, startBlockers, migrationBlockers = startBlockers } = guest
   const blockers = action === 'migrate' ? migrationBlockers : startBlockers
-  const choose = (tried: readonly string[]): string[] =>
+  const maxTryCount = action === 'recover' ? 1 + managed.maxRelocate : 1
+  const chooseNodes = (tried: readonly string[]): string[] =>
     findPossibleNodes({ ...failure, sid, affinities: model.affinities, tried }, model.scheduler)
-  const attempts = followAttempts(choose, blockers, action === 'recover' ? 1 + managed.maxRelocate : 1)
-  const { first, targets, failed } = attempts
-  if (first.length === 0) {
+
+  const attempts = followAttempts(chooseNodes, blockers, maxTryCount)
+  if (attempts.first.length === 0) {
     const result = predictWithoutTarget(model, sid, failure)
-    return action === 'migrate' ? { ...result, blocksShutdown: true } : result
+    if (action === 'migrate') result.blocksShutdown = true
+    return result
   }
 
-  for (const node of failed) {
+  for (const node of attempts.failed) {
     const { code, values } = findBlocker(blockers, node)!
     if (code !== 'ha-start-unknown') continue
-    const to = first.length > 1 ? first.join(', ') : node
+
+    const to = attempts.first.length > 1 ? attempts.first.join(', ') : node
     return { outcome: 'unknown', code: 'start-unknown', values: { ...values, to } }
   }
-  if (attempts.mayGiveUp) return predictFailedStart(guest, findBlocker(blockers, failed[0]!)!, attempts)
+  if (attempts.mayGiveUp) return predictFailedStart(guest, findBlocker(blockers, attempts.failed[0]!)!, attempts)
 
-  const target: Partial<Prediction> = targetOf(targets)
-  const home = managed.failback ? findHome(model, sid, targets[0]!, failure) : undefined
-  if (home !== undefined) target.home = home
+  const { targets } = attempts
+  const destination: Partial<Prediction> = toTargetFields(targets)
+  const failbackNode = managed.failback ? findFailbackNode(model, sid, targets[0]!, failure) : undefined
+  if (failbackNode !== undefined) destination.home = failbackNode
   // A scheduler that weighs memory avoids a full node.
-  if (targets.every((node) => isTight(model, guest, node))) target.tight = true
-  if (action === 'migrate') return predictMigration(guest, targets, target)
+  if (targets.every((node) => lacksMemory(model, guest, node))) destination.tight = true
+
+  if (action === 'migrate') return predictMigration(guest, targets, destination)
 
   const replicas = (guest.replicas ?? []).filter(({ node }) => targets.includes(node))
-  if (replicas.length > 0) target.replica = replicas.some(({ isStale }) => isStale) ? 'stale' : 'synced'
-  const failsFirst = first.every((node) => !targets.includes(node))
-  if (failsFirst)
-    return { outcome: 'moves', code: 'after-failed-start', values: { first: first.join(', ') }, ...target }
-  if (failure.kind === 'reboot') return { outcome: 'moves', code: 'restarts-if-quick', ...target }
-  if (targets.length > 1) return { outcome: 'moves', code: 'recovered-by-load', ...target }
-  return { outcome: 'moves', ...reasonForTarget(model, sid, targets[0]!, failure), ...target }
+  if (replicas.length > 0) destination.replica = replicas.some(({ isStale }) => isStale) ? 'stale' : 'synced'
+  return { outcome: 'moves', ...explainRecovery(model, sid, attempts, failure), ...destination }
+}
+
+function explainRecovery(
+  model: ClusterModel,
+  sid: string,
+  { first, targets }: Attempts,
+  failure: Failure,
+): Pick<Result, 'code' | 'values'> {
+  const failsAtFirst = first.every((node) => !targets.includes(node))
+  if (failsAtFirst) return { code: 'after-failed-start', values: { first: first.join(', ') } }
+
+  if (failure.kind === 'reboot') return { code: 'restarts-if-quick' }
+  if (targets.length > 1) return { code: 'recovered-by-load' }
+  return explainTarget(model, sid, targets[0]!, failure)
 }
 
 function predictFailedStart(guest: ModelGuest, { code, values }: StartBlocker, attempts: Attempts): Result {
   const { first, targets, failed } = attempts
-  if (targets.length > 0)
+  if (targets.length > 0) {
     return { outcome: 'unknown', code: 'may-not-start', values: { ...values, failed: failed.join(', ') } }
+  }
+
   const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
-  return { outcome: 'down', code: isLeftOutOfReplica ? 'no-replica' : codeOfBlocker[code], values, ...targetOf(first) }
+  const predictionCode = isLeftOutOfReplica ? 'no-replica' : codeOfBlocker[code]
+  return { outcome: 'down', code: predictionCode, values, ...toTargetFields(first) }
 }
 
-function predictMigration(guest: ModelGuest, targets: string[], target: Partial<Prediction>): Result {
+function predictMigration(guest: ModelGuest, targets: string[], destination: Partial<Prediction>): Result {
   const [key] = guest.offlineOnlyDevices ?? []
-  if (key !== undefined) return { outcome: 'down', code: 'mapped-live', values: { key }, ...targetOf(targets) }
+  if (key !== undefined) return { outcome: 'down', code: 'mapped-live', values: { key }, ...toTargetFields(targets) }
 
-  const how = guest.sid.startsWith('ct:') ? 'relocates' : 'migrates'
+  const outcome = guest.sid.startsWith('ct:') ? 'relocates' : 'migrates'
   const [localDisk] = targets.flatMap((node) => findBlocker(guest.startBlockers, node) ?? [])
-  if (localDisk) return { outcome: how, code: 'copies-disk', values: localDisk.values, ...target }
-  return { outcome: how, code: how, ...target }
+  if (localDisk) return { outcome, code: 'copies-disk', values: localDisk.values, ...destination }
+  return { outcome, code: outcome, ...destination }
 }
 
-/** A rule with other guests, a node affinity, or else the choice of the scheduler. */
-function reasonForTarget(
+/** A target is chosen by a rule with other guests, by a node affinity, or else by the scheduler. */
+function explainTarget(
   { affinities, scheduler = 'basic' }: ClusterModel,
   sid: string,
   to: string,
   { places }: Failure,
 ): Pick<Prediction, 'code' | 'values'> {
   const together = resourceAffinitiesOf(affinities, 'together', sid).find(({ sids }) =>
-    sids.some((one) => one !== sid && places[one]?.node === to),
+    sids.some((otherSid) => otherSid !== sid && places[otherSid]?.node === to),
   )
   if (together) return { code: 'recovered-with', values: { to, rule: together.name } }
+
   const affinity = nodeAffinityOf(affinities, sid)
   const ranked = affinity?.nodes.find(({ node }) => node === to)
   if (!affinity || !ranked) return { code: scheduler === 'basic' ? 'recovered' : 'recovered-only', values: { to } }
@@ -198,6 +227,7 @@ function reasonForTarget(
 function predictWithoutTarget(model: ClusterModel, sid: string, failure: Failure): Result {
   const { affinities } = model
   const { online } = failure
+
   const inMaintenance = model.nodes
     .map(({ name }) => name)
     .filter((name) => name !== failure.node && isInMaintenance(model, name))
@@ -208,6 +238,7 @@ function predictWithoutTarget(model: ClusterModel, sid: string, failure: Failure
   if (affinity?.strict && !affinity.nodes.some(({ node }) => online.includes(node))) {
     return { outcome: 'waits', code: 'strict', values: { rule: affinity.name } }
   }
+
   const [apart] = resourceAffinitiesOf(affinities, 'apart', sid)
   if (apart) return { outcome: 'waits', code: 'apart', values: { rule: apart.name } }
   return { outcome: 'waits', code: 'no-node' }
@@ -227,22 +258,22 @@ const codeOfBlocker: Record<StartBlocker['code'], PredictionCode> = {
 }
 
 /** Whether a drive or device keeps the guest from getting to the node that HA chooses, or may do so. */
-export const isBlockedByHardware = ({ code }: Pick<Prediction, 'code'>): boolean =>
-  code === 'mapped-live' ||
-  code === 'may-not-start' ||
-  code === 'copies-disk' ||
-  (code !== 'in-error' && Object.values(codeOfBlocker).includes(code))
+export function isBlockedByHardware({ code }: Pick<Prediction, 'code'>): boolean {
+  if (code === 'in-error') return false
+  return ['mapped-live', 'may-not-start', 'copies-disk', ...Object.values(codeOfBlocker)].includes(code)
+}
 
 /** The node to which HA moves the guest back (failback) when the failed node has returned. */
-function findHome(model: ClusterModel, sid: string, at: string, failure: Failure): string | undefined {
+function findFailbackNode(model: ClusterModel, sid: string, at: string, failure: Failure): string | undefined {
   // The maintenance mode outlasts a reboot.
   if (isInMaintenance(model, failure.node)) return undefined
+
   const { affinities } = model
   const places = { ...failure.places, [sid]: { node: at, idle: false } }
   return findFailbackTarget({ sid, affinities, places, online: [...failure.online, failure.node], at })
 }
 
-function isTight({ nodes }: ClusterModel, { memory }: ModelGuest, to: string): boolean {
+function lacksMemory({ nodes }: ClusterModel, { memory }: ModelGuest, to: string): boolean {
   const target = nodes.find(({ name }) => name === to)
   return target !== undefined && target.maxMemory > 0 && target.memory + memory > target.maxMemory
 }

@@ -30,8 +30,8 @@ type BlockerCode = StartBlocker['code']
 
 /** What prevents the start on this node. A certain reason comes before an unknown one. */
 export function findBlocker(blockers: readonly StartBlocker[], node: string): StartBlocker | undefined {
-  const here = blockers.filter(({ values: { nodes } }) => nodes === '' || nodes.split(', ').includes(node))
-  return here.find(({ code }) => code !== 'ha-start-unknown') ?? here[0]
+  const nodeBlockers = blockers.filter(({ values: { nodes } }) => nodes === '' || nodes.split(', ').includes(node))
+  return nodeBlockers.find(({ code }) => code !== 'ha-start-unknown') ?? nodeBlockers[0]
 }
 
 /**
@@ -47,23 +47,32 @@ export function findStartBlockers(
   const { isTemplate, drives, devices, nics } = parseConfig(config)
   const targets = nodes.filter((node) => node !== guest.node)
   const blockers: StartBlocker[] = []
-  const add = (key: string, storage: string, judge: (node: string) => BlockerCode | undefined): void => {
-    for (const code of new Set(targets.flatMap((node) => judge(node) ?? []))) {
-      blockers.push({
-        code,
-        values: { key, storage, nodes: targets.filter((node) => judge(node) === code).join(', ') },
-      })
+
+  /** Adds one blocker for each kind of problem that a drive, device or NIC has on the other nodes. */
+  function addBlockers(key: string, storage: string, judge: (node: string) => BlockerCode | undefined): void {
+    const codes = new Set(targets.flatMap((node) => judge(node) ?? []))
+    for (const code of codes) {
+      const blockedNodes = targets.filter((node) => judge(node) === code)
+      blockers.push({ code, values: { key, storage, nodes: blockedNodes.join(', ') } })
     }
   }
+
   if (isTemplate) blockers.push({ code: 'ha-template', values: { key: '', storage: '', nodes: '' } })
+
   for (const drive of drives) {
     const storage = 'storage' in drive ? drive.storage : undefined
-    add(drive.key, storage ?? sourceOf(drive), (node) => judgeDrive(drive, guest.vmid, node, facts))
+    addBlockers(drive.key, storage ?? sourceOf(drive), (node) => judgeDrive(drive, guest.vmid, node, facts))
   }
+
   for (const device of devices) {
-    add(device.key, device.kind === 'mapped' ? device.mapping : '', (node) => judgeDevice(device, node, facts))
+    const mapping = device.kind === 'mapped' ? device.mapping : ''
+    addBlockers(device.key, mapping, (node) => judgeDevice(device, node, facts))
   }
-  for (const { key, bridge = '' } of nics) add(key, bridge, (node) => judgeBridge(bridge, node, facts))
+
+  for (const { key, bridge = '' } of nics) {
+    addBlockers(key, bridge, (node) => judgeBridge(bridge, node, facts))
+  }
+
   return blockers
 }
 
@@ -72,6 +81,7 @@ export function blockersAfterCopy(blockers: readonly StartBlocker[], facts: Star
   return blockers.flatMap((blocker): StartBlocker[] => {
     const { code, values } = blocker
     if (code !== 'ha-local-disk' && code !== 'ha-no-replica') return [blocker]
+
     const lacking = values.nodes.split(', ').filter((node) => !hasStorage(node, values.storage, facts))
     return lacking.length === 0 ? [] : [{ code: 'ha-storage', values: { ...values, nodes: lacking.join(', ') } }]
   })
@@ -100,15 +110,18 @@ function judgeDisk(disk: Disk, vmid: number, node: string, facts: StartFacts): B
   if (isLocalDisk(disk, facts)) {
     if (!canReplicate(disk, facts)) return 'ha-local-disk'
     if (facts.replicas === 'unknown') return 'ha-start-unknown'
+
     const replicas = facts.replicas.filter((replica) => replica.vmid === vmid)
     if (replicas.length === 0) return 'ha-local-disk'
     if (!replicas.some((replica) => replica.node === node)) return 'ha-no-replica'
   }
+
   return hasStorage(node, disk.storage, facts) ? undefined : 'ha-storage'
 }
 
 function judgeDevice(device: Device, node: string, facts: StartFacts): BlockerCode | undefined {
   if (device.kind !== 'mapped') return device.kind === 'host' ? 'ha-passthrough' : undefined
+
   const mapping = findMapping(device, facts)
   if (!mapping) return 'ha-start-unknown'
   return mapping.nodes.includes(node) ? undefined : 'ha-mapping'

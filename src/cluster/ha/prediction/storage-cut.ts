@@ -5,46 +5,59 @@ import { type Impact, impactOf, type Prediction } from './impact.ts'
 /** How long a drill keeps a storage away from a node, in seconds: long enough to see that HA does not react. */
 export const holdSeconds = 90
 
-interface Cut {
+interface StorageLoss {
   storage: string
   /** All storages that are lost with it, itself included. */
   gone: readonly string[]
-  /** Absent: all nodes lose it. */
+  /** The only node that loses it. By default all nodes do. */
   node?: string
 }
 
 /**
- * What happens to guests when a storage is lost. HA monitors nodes and guest processes, not disks: a guest with a disk there
- * is blocked, stays `started` and is not moved.
+ * Predicts what happens to guests when a storage is lost. HA monitors nodes and guest processes, not disks: a guest with a
+ * disk there is blocked, stays `started` and is not moved.
  */
-export const predictStorageLoss = ({ guests }: Pick<ClusterModel, 'guests'>, cut: Cut): Prediction[] =>
-  guests
-    .filter(({ node }) => cut.node === undefined || node === cut.node)
+export function predictStorageLoss({ guests }: Pick<ClusterModel, 'guests'>, loss: StorageLoss): Prediction[] {
+  return guests
+    .filter(({ node }) => loss.node === undefined || node === loss.node)
     .toSorted((a, b) => (a.sid < b.sid ? -1 : 1))
-    .map((guest) => predictGuest(guest, cut))
+    .map((guest) => predictGuest(guest, loss))
+}
 
-function predictGuest({ sid, name, node, running, drives }: ModelGuest, { storage, gone }: Cut): Prediction {
-  const on = (drives ?? []).filter((drive) => gone.includes(drive.storage))
-  const disks = on.filter(({ cdrom }) => !cdrom)
-  const keys = (disks.length > 0 ? disks : on).map(({ key }) => key).join(', ')
-  const prediction = (outcome: Prediction['outcome'], code: Prediction['code']): Prediction => ({
-    ...{ sid, name, from: node, outcome, code },
-    values: { node, guest: numberOf(sid), keys, storage },
-  })
-  if (!running) return on.length > 0 ? prediction('off', 'off-disk') : prediction('off', 'is-off')
-  if (drives === undefined) return prediction('unknown', 'unread')
-  if (disks.length > 0) return prediction('stalls', 'disk-gone')
-  return prediction('stays', on.length > 0 ? 'iso-gone' : 'elsewhere')
+function predictGuest({ sid, name, node, running, drives }: ModelGuest, { storage, gone }: StorageLoss): Prediction {
+  const lostDrives = (drives ?? []).filter((drive) => gone.includes(drive.storage))
+  const lostDisks = lostDrives.filter(({ cdrom }) => !cdrom)
+
+  // CD drives are named only if no disk is lost.
+  const namedDrives = lostDisks.length > 0 ? lostDisks : lostDrives
+  const values = { node, guest: numberOf(sid), keys: namedDrives.map(({ key }) => key).join(', '), storage }
+
+  function predict(outcome: Prediction['outcome'], code: Prediction['code']): Prediction {
+    return { sid, name, from: node, outcome, code, values }
+  }
+
+  if (!running) return predict('off', lostDrives.length > 0 ? 'off-disk' : 'is-off')
+  if (drives === undefined) return predict('unknown', 'unread')
+  if (lostDisks.length > 0) return predict('stalls', 'disk-gone')
+  return predict('stays', lostDrives.length > 0 ? 'iso-gone' : 'elsewhere')
 }
 
 /** Predicts the loss of a storage for one node. Votes and memory do not change. */
-export function storageImpact(model: ClusterModel, cut: Cut & { node: string }): Impact {
-  const { before, manager, isMaster } = impactOf(model, { node: cut.node, kind: 'network' })
-  return {
-    ...{ node: cut.node, kind: 'storage', storage: cut.storage, before, after: before, isMaster },
-    ...(manager === undefined ? {} : { manager }),
-    predictions: predictStorageLoss(model, cut),
+export function storageImpact(model: ClusterModel, loss: StorageLoss & { node: string }): Impact {
+  const { node, storage } = loss
+  const { before: quorum, manager, isMaster } = impactOf(model, { node, kind: 'network' })
+
+  const impact: Impact = {
+    node,
+    kind: 'storage',
+    storage,
+    before: quorum,
+    after: quorum,
+    isMaster,
+    predictions: predictStorageLoss(model, loss),
     memory: [],
     down: { from: holdSeconds, to: holdSeconds },
   }
+  if (manager !== undefined) impact.manager = manager
+  return impact
 }
