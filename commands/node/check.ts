@@ -4,7 +4,6 @@ import {
   type Finding,
   type NodeFacts,
   notMeasured,
-  type Topic,
   topics,
   type Verdict,
   worstOf,
@@ -12,12 +11,14 @@ import {
 import { clockOffsets, readClocks, readNodes } from '../../src/cluster/nodes/node-facts.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
 import { verdictTones } from '../../src/core/cards/marks.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
-import type { Words } from '../../src/core/ports.ts'
+import type { ProxmoxPort, Words } from '../../src/core/ports.ts'
+import type { HostMeasurements } from '../../src/core/services.ts'
 import { tableOf } from '../../src/core/table.ts'
+import type { Node } from '../../src/proxmox/port.ts'
 
 /** Checks all nodes, and the configured hosts that are in no cluster yet, against the requirements of Proxmox VE. */
 export default defineCommand({
@@ -58,77 +59,126 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const { nodes } = await proxmox.resources({ signal })
-    const outside = services.hosts.map(({ name }) => name).filter((name) => !nodes.some((node) => node.name === name))
-    const known = [...nodes, ...outside.map((name) => ({ name }))]
-    const only = args.node === undefined ? undefined : findAnyNode(known, args.node, cluster).name
-    const [facts, measured] = await Promise.all([
-      readNodes(proxmox, only, signal),
-      outside.length > 0 ? services.measureHosts(cluster, outside, signal) : undefined,
+    const configuredNames = services.hosts.map(({ name }) => name)
+    const standaloneNames = configuredNames.filter((name) => !nodes.some((node) => node.name === name))
+    const knownHosts = [...nodes, ...standaloneNames.map((name) => ({ name }))]
+    const selectedNode = args.node === undefined ? undefined : findAnyNode(knownHosts, args.node, cluster).name
+
+    const [facts, measurements] = await Promise.all([
+      readNodes(proxmox, selectedNode, signal),
+      standaloneNames.length > 0 ? services.measureHosts(cluster, standaloneNames, signal) : undefined,
     ])
-    const measuredHosts = (measured?.hosts ?? []) as readonly NodeFacts[]
-    const hosts = [
-      ...facts.hosts,
-      ...outside.map((name) => measuredHosts.find((host) => host.name === name) ?? notMeasured(name, 'no-worker')),
-    ]
-    const online = nodes.filter(({ status }) => status === 'online').map(({ name }) => ({ node: name, proxmox }))
-    // The worker has read the clocks of the nodes too, since only times of the same moment can be compared. It has no time
-    // left for that if one of the hosts did not answer.
-    const hasClocks = measured?.clocks.some((times) => Object.keys(times).length > 0)
-    const offsets = clockOffsets(hasClocks ? measured!.clocks : await readClocks(online, signal))
-    const withClocks = hosts.map((host) =>
+    const standaloneHosts = standaloneNames.map((name) => pickMeasuredHost(measurements, name))
+
+    const offsets = await readClockOffsets(proxmox, nodes, measurements, signal)
+    const hosts = [...facts.hosts, ...standaloneHosts].map((host) =>
       host.name in offsets ? { ...host, clockOffset: offsets[host.name]! } : host,
     )
-    const findings = checkNodes({ ...facts, hosts: withClocks }).filter(
-      ({ node }) => only === undefined || node === only,
-    )
-    const count = (verdict: Verdict) => findings.filter((finding) => finding.verdict === verdict).length
-    const counts = { fail: count('fail'), warn: count('warn'), unknown: count('unknown') }
-    return answer({
-      title: only === undefined ? say('title', { cluster, ...counts }) : say('titleOne', { node: only, ...counts }),
-      state: counts.fail > 0 ? 'failed' : counts.warn > 0 ? 'warning' : 'ok',
-      ...(outside.length === 0 ? {} : { text: say('outside', { names: outside.join(', ') }) }),
-      table: topicTable(findings, outside, services.words[asker.language]),
-    })
+
+    const allFindings = checkNodes({ ...facts, hosts })
+    const findings = allFindings.filter(({ node }) => selectedNode === undefined || node === selectedNode)
+    const countFindings = (verdict: Verdict) => findings.filter((finding) => finding.verdict === verdict).length
+    const counts = { fail: countFindings('fail'), warn: countFindings('warn'), unknown: countFindings('unknown') }
+
+    const card: Answer = {
+      title: say(selectedNode === undefined ? 'title' : 'titleOne', { cluster, node: selectedNode, ...counts }),
+      state: rateCounts(counts),
+      table: tabulateTopics(findings, standaloneNames, services.words[asker.language]),
+    }
+    if (standaloneNames.length > 0) card.text = say('outside', { names: standaloneNames.join(', ') })
+    return answer(card)
   },
 })
 
-/** One row for each topic: the worst result, what was found, what is required, and what to do. */
-function topicTable(findings: readonly Finding[], outside: readonly string[], { hosts: words, verdicts }: Words) {
-  const { labels } = words
-  const text = (texts: Record<string, string>, code: string, finding: Finding) =>
-    fill(texts[code] ?? code, { ...withSizes(finding.values), node: finding.node })
-  const todoOf = ({ node }: Finding) => ({ ...words.todo, ...(outside.includes(node) ? words.todoBeforeJoin : {}) })
-  const resultCell = (verdict: Verdict) => ({ text: verdicts[verdict], tone: verdictTones[verdict] })
-  const rowOf = (topic: Topic, own: readonly Finding[]) => [
-    words.topics[topic].name,
-    resultCell(worstOf(own.map(({ verdict }) => verdict))),
-    lines(own, (one) => text(words.found, one.found, one), words.all),
-    `${words.topics[topic].minimum} / ${words.topics[topic].optimal}`,
-    lines(own, (one) => (one.todo === undefined ? undefined : text(todoOf(one), one.todo, one)), words.all),
-  ]
-  const rows = topics.flatMap((topic) => {
-    const own = findings.filter((finding) => finding.topic === topic)
-    return own.length === 0 ? [] : [rowOf(topic, own)]
+/** Hosts that are in no cluster are measured by a worker that can log in to them as root. */
+function pickMeasuredHost(measurements: HostMeasurements | undefined, name: string): NodeFacts {
+  const hosts = (measurements?.hosts ?? []) as readonly NodeFacts[]
+  return hosts.find((host) => host.name === name) ?? notMeasured(name, 'no-worker')
+}
+
+async function readClockOffsets(
+  proxmox: ProxmoxPort,
+  nodes: readonly Node[],
+  measurements: HostMeasurements | undefined,
+  signal: AbortSignal,
+) {
+  // The worker has read the clocks of the nodes too, since only times of the same moment can be compared. It has no time
+  // left for that if one of the hosts did not answer.
+  const measuredClocks = measurements?.clocks ?? []
+  if (measuredClocks.some((times) => Object.keys(times).length > 0)) return clockOffsets(measuredClocks)
+
+  const onlineNodes = nodes.filter(({ status }) => status === 'online').map(({ name }) => ({ node: name, proxmox }))
+  return clockOffsets(await readClocks(onlineNodes, signal))
+}
+
+function rateCounts({ fail, warn }: { fail: number; warn: number }): 'failed' | 'warning' | 'ok' {
+  if (fail > 0) return 'failed'
+  return warn > 0 ? 'warning' : 'ok'
+}
+
+/** Builds one row for each topic: the worst result, what was found, what is required, and what to do. */
+function tabulateTopics(findings: readonly Finding[], standaloneNames: readonly string[], words: Words) {
+  const texts = words.hosts
+
+  const describeResult = (finding: Finding) => fillFinding(texts.found, finding.found, finding)
+
+  function describeAdvice(finding: Finding): string | undefined {
+    if (finding.todo === undefined) return undefined
+
+    const isStandalone = standaloneNames.includes(finding.node)
+    const adviceTexts = isStandalone ? { ...texts.todo, ...texts.todoBeforeJoin } : texts.todo
+    return fillFinding(adviceTexts, finding.todo, finding)
+  }
+
+  const checkedTopics = topics.filter((topic) => findings.some((finding) => finding.topic === topic))
+  const rows = checkedTopics.map((topic) => {
+    const topicFindings = findings.filter((finding) => finding.topic === topic)
+    const worstVerdict = worstOf(topicFindings.map(({ verdict }) => verdict))
+    const { name, minimum, optimal } = texts.topics[topic]
+    return [
+      name,
+      { text: words.verdicts[worstVerdict], tone: verdictTones[worstVerdict] },
+      groupNodesByText(topicFindings, describeResult, texts.all),
+      `${minimum} / ${optimal}`,
+      groupNodesByText(topicFindings, describeAdvice, texts.all),
+    ]
   })
+
+  const { labels } = texts
   return tableOf([labels.topic, labels.result, labels.found, labels.wanted, labels.todo], rows)
 }
 
-const byteValues = new Set(['total', 'promised', 'wanted', 'size'])
+/** The values of a finding that are numbers of bytes. */
+const sizeKeys = new Set(['total', 'promised', 'wanted', 'size'])
 
-const withSizes = (values: Finding['values']) =>
-  Object.fromEntries(
-    Object.entries(values).map(([name, value]) => [name, byteValues.has(name) ? formatSize(Number(value)) : value]),
-  )
+function fillFinding(texts: Record<string, string>, code: string, { node, values }: Finding): string {
+  const shownValues = { ...values }
+  for (const [key, value] of Object.entries(values)) {
+    if (sizeKeys.has(key)) shownValues[key] = formatSize(Number(value))
+  }
+  return fill(texts[code] ?? code, { ...shownValues, node })
+}
 
-/** One line for all nodes with the same text, with their names: `pve1, pve3: x86_64`. */
-function lines(findings: readonly Finding[], textOf: (finding: Finding) => string | undefined, all: string): string {
+/** Writes one line for all nodes with the same text, such as `pve1, pve3: x86_64`. */
+function groupNodesByText(
+  findings: readonly Finding[],
+  describe: (finding: Finding) => string | undefined,
+  allNodesLabel: string,
+): string {
+  if (findings.length === 1) return describe(findings[0]!) ?? ''
+
   const nodesByText = new Map<string, string[]>()
   for (const finding of findings) {
-    const text = textOf(finding)
-    if (text !== undefined) nodesByText.set(text, [...(nodesByText.get(text) ?? []), finding.node])
+    const text = describe(finding)
+    if (text === undefined) continue
+
+    const nodes = nodesByText.get(text) ?? []
+    nodesByText.set(text, [...nodes, finding.node])
   }
-  if (findings.length === 1) return [...nodesByText.keys()].join('\n')
-  return [...nodesByText]
-    .map(([text, nodes]) => `${nodes.length === findings.length ? all : nodes.join(', ')}: ${text}`)
-    .join('\n')
+
+  const lines = [...nodesByText].map(([text, nodes]) => {
+    const label = nodes.length === findings.length ? allNodesLabel : nodes.join(', ')
+    return `${label}: ${text}`
+  })
+  return lines.join('\n')
 }

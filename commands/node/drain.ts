@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { type HaSite, haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { readMigrationFacts } from '../../src/cluster/guests/migration.ts'
 import type { SiteLook } from '../../src/cluster/guests/prediction.ts'
-import { planDrain } from '../../src/cluster/ha/drain.ts'
+import { planDrain, type Stay } from '../../src/cluster/ha/drain.ts'
 import { intakeOf } from '../../src/cluster/ha/receiving-nodes.ts'
 import { failbackLine, findFailbacksToDisable } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { describeMove, describeStay, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
@@ -99,54 +99,62 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
     const { nodes } = await readResources(proxmox, signal)
-    const drained = (await services.drains.list(cluster)).map((drain) => drain.node)
+    const drainedNodes = (await services.drains.list(cluster)).map((drain) => drain.node)
     const node = findNode(nodes, args.node, cluster).name
+
     const facts = await readMigrationFacts(proxmox, (guest) => guest.node === node, signal)
     const { ha } = facts.site
     refuseWithoutQuorum(ha, cluster)
-    const { moves, stays } = planDrain(facts, node, { copies: args.local, avoid: drained })
-    const templates = ha.guests.filter((guest) => guest.node === node && guest.template)
-    const staying = [
-      ...stays,
-      ...templates.map((guest) => ({ sid: sidOf(guest), name: guest.name, why: 'template' as const, key: '' })),
-    ].map((stay) => describeStay(stay, node, words))
-    if (moves.length + stays.length === 0 && drained.includes(node)) {
+
+    const { moves, stays } = planDrain(facts, node, { copies: args.local, avoid: drainedNodes })
+    const stayFields = [...stays, ...listTemplates(ha, node)].map((stay) => describeStay(stay, node, words))
+
+    const hasNoGuests = moves.length === 0 && stays.length === 0
+    if (hasNoGuests && drainedNodes.includes(node)) {
       return answer({ title: say('empty', { node }), text: fill(words.hosts.drained, { node }), state: 'ok' })
     }
+
     if (moves.length === 0 && stays.length > 0) {
-      const canCopy = !args.local && stays.some(({ why }) => why === 'local-disk')
-      const next = canCopy ? `node drain ${node} local:true` : `node status ${node}`
-      const list = staying.map(({ name, value }) => `${name} ${value}`).join('; ')
-      throw new Refused('nothing-moves', { node, stays: list, next })
+      const wouldCopyingHelp = !args.local && stays.some(({ why }) => why === 'local-disk')
+      const next = wouldCopyingHelp ? `node drain ${node} local:true` : `node status ${node}`
+      const reasons = stayFields.map(({ name, value }) => `${name} ${value}`).join('; ')
+      throw new Refused('nothing-moves', { node, stays: reasons, next })
     }
+
     const failbacks = findFailbacksToDisable(ha, moves)
     const ids = failbacks.map(({ id }) => id).join(', ')
+
+    const shows = [...moves.map((move) => describeMove(move, words)), ...stayFields]
+    if (failbacks.length > 0) shows.push({ name: say('failbacks'), value: say('failbacksAre', { ids, node }) })
+    shows.push({ name: say('afterwards'), value: say('afterwardsIs', { node }) })
+    shows.push({ name: say('maintenance'), value: say('maintenanceIs', { node }) })
+
     const warnings: string[] = []
     if (ha.groups !== undefined && failbacks.length > 0) warnings.push(say('groups', { ids }))
     if (mayGetGuestsBack(facts.site, node)) warnings.push(say('rebalances', { node }))
+
+    const shell = [
+      ...failbacks.map((place) => failbackLine(place, { isOn: false })),
+      ...moves.map(moveLine),
+      'pvesh get /cluster/resources --type vm',
+    ]
+
     return run(nodeDrain.job({ node, failbacks, moves: moves.map(({ bounces, ...move }) => move) }), {
-      title: say('title', { node, moves: moves.length, stays: staying.length }),
+      title: say('title', { node, moves: moves.length, stays: stayFields.length }),
       node,
-      shows: [
-        ...moves.map((move) => describeMove(move, words)),
-        ...staying,
-        ...(failbacks.length > 0 ? [{ name: say('failbacks'), value: say('failbacksAre', { ids, node }) }] : []),
-        { name: say('afterwards'), value: say('afterwardsIs', { node }) },
-        { name: say('maintenance'), value: say('maintenanceIs', { node }) },
-      ],
+      shows,
       warnings,
-      explain: {
-        shell: [
-          ...failbacks.map((place) => failbackLine(place, false)),
-          ...moves.map(moveLine),
-          'pvesh get /cluster/resources --type vm',
-        ],
-        clicks: [say('click', { node })],
-      },
+      explain: { shell, clicks: [say('click', { node })] },
       state: { ha: haDecidedOn(ha), moves, stays },
     })
   },
 })
+
+/** Templates do not run, so a drain leaves them on their node. */
+function listTemplates({ guests }: HaSite, node: string): Stay[] {
+  const templates = guests.filter((guest) => guest.node === node && guest.template)
+  return templates.map((template) => ({ sid: sidOf(template), name: template.name, why: 'template', key: '' }))
+}
 
 /** Proxmox knows nothing of a drain, and an empty node is the best choice of its scheduler. */
 function mayGetGuestsBack({ ha, options = {} }: SiteLook, node: string): boolean {

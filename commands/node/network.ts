@@ -1,15 +1,26 @@
 import { z } from 'zod'
-import { readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import { type HaSite, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { describeInterface } from '../../src/cluster/nodes/network/network.ts'
-import { planInterface, readAddresses, splitList } from '../../src/cluster/nodes/network/network-plan.ts'
+import {
+  type InterfaceRequest,
+  type NodeNetwork,
+  planInterface,
+  readAddresses,
+  splitList,
+} from '../../src/cluster/nodes/network/network-plan.ts'
 import { arg } from '../../src/core/args.ts'
-import { answer, defineCommand, run } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
+import type { Values } from '../../src/core/language.ts'
+import type { Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { Words } from '../../src/core/ports.ts'
 import nodeNetwork from '../../workers/nodes/node-network.ts'
 
-const modes = [
+type Say = (key: 'list' | 'pending' | 'iface' | 'is' | 'up', values?: Values) => string
+
+const bondModes = [
   'balance-rr',
   'active-backup',
   'balance-xor',
@@ -30,7 +41,7 @@ export default defineCommand({
     iface: arg.text().optional(),
     type: arg.choice(['bridge', 'bond', 'vlan']).optional(),
     ports: arg.text().optional(),
-    mode: arg.choice(modes).optional(),
+    mode: arg.choice(bondModes).optional(),
     vlan: arg.integer({ min: 1, max: 4094 }).optional(),
     on: arg.text().optional(),
     address: arg.text().optional(),
@@ -146,73 +157,95 @@ export default defineCommand({
     const networks = await Promise.all(
       nodes.map(async (node) => ({ node, ...(await proxmox.hostNetwork(node, { signal })) })),
     )
-    if (iface === undefined) {
-      const { labels, say: shared } = services.words[asker.language]
-      return answer({
-        title: say('list', { nodes: nodes.join(', ') }),
-        fields: networks.flatMap(({ node, changes }) =>
-          changes === undefined ? [] : [{ name: say('pending', { node }), value: changes }],
-        ),
-        table: {
-          columns: [labels.node, say('iface'), say('is'), say('up')],
-          rows: networks.flatMap(({ node, interfaces }) =>
-            interfaces.map((one) => [node, one.iface, describeInterface(one), shared[one.active ? 'yes' : 'no']]),
-          ),
-        },
-      })
-    }
+    if (iface === undefined) return answer(listNetworks(networks, say, services.words[asker.language]))
+
     refuseWithoutQuorum(ha, cluster)
     if (args.nodes === undefined) throw new Refused('network-which')
     if (args.address !== undefined && nodes.length > 1) {
       throw new Refused('network-one-address', { node: nodes[0], iface, address: args.address })
     }
-    const order = {
-      wanted: {
-        ...{ iface, ports: args.ports === undefined ? undefined : splitList(args.ports), bondMode: args.mode },
-        ...{ vlanId: args.vlan, rawDevice: args.on, vlanAware: args.aware, cidr: args.address },
-        ...{ gateway: args.gateway, mtu: args.mtu, comments: args.comment },
-      },
-      ...{ type: args.type, remove, isAtConsole: args.console },
+
+    const settings = {
+      iface,
+      ports: args.ports === undefined ? undefined : splitList(args.ports),
+      bondMode: args.mode,
+      vlanId: args.vlan,
+      rawDevice: args.on,
+      vlanAware: args.aware,
+      cidr: args.address,
+      gateway: args.gateway,
+      mtu: args.mtu,
+      comments: args.comment,
     }
-    const addresses = await readAddresses(proxmox, signal)
-    const planned = networks.map((network) => {
-      const { node } = network
-      const plan = planInterface(network, order, addresses.get(node) ?? [])
-      const router = network.interfaces.find((one) => one.iface !== iface && one.gateway !== undefined)
-      if (router && args.gateway !== undefined) {
-        throw new Refused('network-gateway-taken', { node, owner: router.iface, gateway: router.gateway })
-      }
-      const running = ha.entries.filter((one) => one.type === 'service' && one.node === node && !isIdle(one.state))
-      const sids = running.map(({ sid }) => sid).join(', ')
-      if (sids !== '') throw new Refused('network-drain-first', { node, sids })
-      return plan
+    const request: InterfaceRequest = { settings, type: args.type, remove, isAtConsole: args.console }
+
+    const addressesByNode = await readAddresses(proxmox, signal)
+    const nodePlans = networks.map((network) => {
+      const nodePlan = planInterface(network, request, addressesByNode.get(network.node) ?? [])
+      if (args.gateway !== undefined) refuseSecondGateway(network, iface)
+      refuseIfHaGuestsRun(ha, network.node)
+      return nodePlan
     })
-    const changes = planned.filter(({ isDone }) => !isDone)
+
+    const changes = nodePlans.filter(({ isDone }) => !isDone)
     const [first] = changes
     if (!first) throw new Refused('network-so-already', { iface, nodes: nodes.join(',') })
-    const { type } = first.change
-    const other = changes.find(({ change }) => change.type !== type)
-    if (other) throw new Refused('network-other-type', { node: other.node, iface, type: other.change.type })
-    const steps = changes.map(({ node, was }) => ({ node, was }))
-    return run(nodeNetwork.job({ nodes: steps, remove, change: first.change }), {
+
+    // The job makes the same change on all nodes.
+    const mismatch = changes.find(({ change }) => change.type !== first.change.type)
+    if (mismatch) throw new Refused('network-other-type', { node: mismatch.node, iface, type: mismatch.change.type })
+
+    const warnings = [say('one')]
+    for (const { node, isCritical } of changes) {
+      if (isCritical) warnings.push(say('carries', { node, iface }))
+    }
+    for (const { node } of changes) {
+      if (ha.manager?.lrms[node]?.state === 'active') warnings.push(say('watched', { node }))
+    }
+
+    const statesBefore = changes.map(({ node, before }) => ({ node, was: before }))
+    return run(nodeNetwork.job({ nodes: statesBefore, remove, change: first.change }), {
       title: say('title', { iface, nodes: changes.map(({ node }) => node).join(', ') }),
       node: first.node,
-      shows: changes.map(({ node, was, after }) => ({ name: node, value: `${was} → ${after}` })),
-      warnings: [
-        say('one'),
-        ...changes.flatMap(({ node, isCritical }) => (isCritical ? [say('carries', { node, iface })] : [])),
-        ...changes.flatMap(({ node }) =>
-          ha.manager?.lrms[node]?.state === 'active' ? [say('watched', { node })] : [],
-        ),
-      ],
+      shows: changes.map(({ node, before, after }) => ({ name: node, value: `${before} → ${after}` })),
+      warnings,
       explain: {
         shell: changes.flatMap(({ node, shell }) => [shell, `pvesh set /nodes/${node}/network`]),
         clicks: changes.map(({ node }) => say('click', { node, iface })),
       },
-      state: steps,
+      state: statesBefore,
     })
   },
 })
 
-/** HA does not run a guest in this state, so its node may lose the network. */
-const isIdle = (state = '') => ['stopped', 'disabled', 'ignored'].includes(state)
+function listNetworks(networks: readonly NodeNetwork[], say: Say, words: Words): Answer {
+  const fields: Field[] = []
+  const rows: string[][] = []
+
+  for (const { node, interfaces, changes } of networks) {
+    if (changes !== undefined) fields.push({ name: say('pending', { node }), value: changes })
+    for (const entry of interfaces) {
+      rows.push([node, entry.iface, describeInterface(entry), entry.active ? words.say.yes : words.say.no])
+    }
+  }
+
+  return {
+    title: say('list', { nodes: networks.map(({ node }) => node).join(', ') }),
+    fields,
+    table: { columns: [words.labels.node, say('iface'), say('is'), say('up')], rows },
+  }
+}
+
+function refuseSecondGateway({ node, interfaces }: NodeNetwork, iface: string): void {
+  const owner = interfaces.find((other) => other.iface !== iface && other.gateway !== undefined)
+  if (owner) throw new Refused('network-gateway-taken', { node, owner: owner.iface, gateway: owner.gateway })
+}
+
+/** HA does not run a guest in these states, so its node may lose the network. */
+const idleHaStates = ['stopped', 'disabled', 'ignored']
+
+function refuseIfHaGuestsRun({ entries }: HaSite, node: string): void {
+  const haGuests = entries.filter((entry) => entry.type === 'service' && entry.node === node)
+  const sids = haGuests.filter(({ state = '' }) => !idleHaStates.includes(state)).map(({ sid }) => sid)
+  if (sids.length > 0) throw new Refused('network-drain-first', { node, sids: sids.join(', ') })
+}

@@ -6,18 +6,26 @@ import { act, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { moment } from '../../src/core/time.ts'
 
-const minutes = { '15m': 15, '30m': 30, '1h': 60, '2h': 120 } as const
+const minutesByDuration = { '15m': 15, '30m': 30, '1h': 60, '2h': 120 } as const
 
-/** Needed for a fixed IP address. Without all of them, the host uses DHCP. */
-const addressExamples = { cidr: '10.0.0.4/24', gateway: '10.0.0.1', dns: '10.0.0.1' }
-/** The settings, with an example for each that is missing or wrong. */
+/** The settings, each with the example that is shown if it is missing or wrong. */
 const examples = {
-  ...{ fqdn: 'pve4.example.com', keyboard: 'es', country: 'ec', timezone: 'America/Guayaquil' },
-  ...{ mailto: 'admin@example.com', ...addressExamples },
+  fqdn: 'pve4.example.com',
+  keyboard: 'es',
+  country: 'ec',
+  timezone: 'America/Guayaquil',
+  mailto: 'admin@example.com',
+  cidr: '10.0.0.4/24',
+  gateway: '10.0.0.1',
+  dns: '10.0.0.1',
 }
-type Key = keyof typeof examples
-type Settings = Partial<Record<Key, string | undefined>>
-const keys = Object.keys(examples) as Key[]
+type SettingKey = keyof typeof examples
+type Settings = Partial<Record<SettingKey, string | undefined>>
+
+const settingKeys = Object.keys(examples) as SettingKey[]
+
+/** A fixed IP address needs all of these. With none of them, the host uses DHCP. */
+const addressKeys: readonly SettingKey[] = ['cidr', 'gateway', 'dns']
 
 /**
  * Lets one host fetch its answer file for an unattended installation, for a limited time. Since this erases a disk,
@@ -155,26 +163,32 @@ export default defineCommand({
   plan({ args, say, services, asker, channel }) {
     const { installs } = services
     if (installs.url === undefined) throw new Refused('no-install-listener')
-    const known = installs.list()
-    const found = known.find(({ name }) => name.toLowerCase() === args.host.toLowerCase())
-    const names = known.map(({ name }) => name).join(', ') || '-'
-    if (!found) throw new Refused('not-installable', { given: args.host, names })
-    const { name: host, disk } = found
-    const settings = mergeSettings(args, found.settings)
-    const usesDhcp = keys.every((key) => !(key in addressExamples && key in settings))
-    const missing = keys.filter((key) => !(key in settings || (usesDhcp && key in addressExamples)))
+
+    const installableHosts = installs.list()
+    const machine = installableHosts.find(({ name }) => name.toLowerCase() === args.host.toLowerCase())
+    if (!machine) {
+      const names = installableHosts.map(({ name }) => name).join(', ') || '-'
+      throw new Refused('not-installable', { given: args.host, names })
+    }
+
+    const { name: host, disk, serial, mac, filesystem } = machine
+    const diskId = 'serial' in disk ? disk.serial : disk.wwn
+    const settings = mergeSettings(args, machine.settings)
+    const missingKeys = findMissingKeys(settings)
+
     const shows = [
-      { name: say('disk'), value: 'serial' in disk ? disk.serial : disk.wwn },
-      { name: say('serial'), value: found.serial },
-      { name: 'MAC', value: found.mac },
-      { name: say('filesystem'), value: found.filesystem },
-      { name: say('address'), value: [settings.fqdn ?? '–', settings.cidr ?? say('dhcp')].join(', ') },
-      { name: say('given'), value: keys.flatMap((key) => settings[key] ?? []).join(', ') },
+      { name: say('disk'), value: diskId },
+      { name: say('serial'), value: serial },
+      { name: 'MAC', value: mac },
+      { name: say('filesystem'), value: filesystem },
+      { name: say('address'), value: `${settings.fqdn ?? '–'}, ${settings.cidr ?? say('dhcp')}` },
+      { name: say('given'), value: Object.values(settings).join(', ') },
     ]
     if (args.open === undefined) {
-      const open = missing.length === 0 ? [] : [{ name: say('missing'), value: missing.join(', ') }]
-      return answer({ title: say('shows', { host }), text: say('showsText', { host }), fields: [...shows, ...open] })
+      if (missingKeys.length > 0) shows.push({ name: say('missing'), value: missingKeys.join(', ') })
+      return answer({ title: say('shows', { host }), text: say('showsText', { host }), fields: shows })
     }
+
     const explain = { shell: ['proxmox-auto-install-assistant prepare-iso --help'], clicks: [say('byHand')] }
     if (args.open === 'off') {
       return act({
@@ -187,24 +201,27 @@ export default defineCommand({
         },
       })
     }
-    if (missing.length > 0) {
-      const line = lineWith(args, Object.fromEntries(missing.map((key) => [key, examples[key]])))
-      throw new Refused('install-missing', { host, missing: missing.join(', '), line })
+
+    if (missingKeys.length > 0) {
+      const line = suggestLine(args, missingKeys)
+      throw new Refused('install-missing', { host, missing: missingKeys.join(', '), line })
     }
-    const open = args.open
-    const complete = settings as InstallSettings
+
+    const duration = args.open
+    const completeSettings = settings as InstallSettings
     return act({
-      title: say('title', { host, open }),
+      title: say('title', { host, open: duration }),
       shows,
-      warnings: [say('erases', { host, disk: shows[0]!.value })],
+      warnings: [say('erases', { host, disk: diskId })],
       explain,
       // The installation erases a disk.
       risk: 'destroys',
-      state: { settings: complete, machine: [found.serial, found.mac, disk, found.filesystem] },
+      state: { settings: completeSettings, machine: [serial, mac, disk, filesystem] },
       async act(once) {
-        const until = Date.now() + minutes[open] * 60_000
+        const until = Date.now() + minutesByDuration[duration] * 60_000
         const { identity: by, language } = asker
-        await installs.open(host, { until, by, target: channel, language, settings: complete }, once)
+        await installs.open(host, { until, by, target: channel, language, settings: completeSettings }, once)
+
         const title = say('opened', { host, until: moment(until, asker) })
         return { title, state: 'ok', text: say('openedText', { host }), fields: shows }
       },
@@ -216,23 +233,35 @@ export default defineCommand({
  * Typed settings override those of quorum.yaml. Each is checked against the schema of the answer file.
  * @throws Refused `install-setting`
  */
-function mergeSettings(typed: Settings & { host: string }, written: Settings): Settings {
-  const schemas: Record<Key, z.ZodType> = { ...answerKeys.global, ...answerKeys.network }
-  const given = keys.flatMap((key) => {
-    const value = typed[key]?.trim() ?? written[key]
-    return value === undefined ? [] : [{ key, value }]
-  })
-  const wrong = given.find(({ key, value }) => !schemas[key].safeParse(value).success)
-  if (wrong) {
-    const { key, value } = wrong
-    const line = lineWith(typed, { [key]: examples[key] })
-    throw new Refused('install-setting', { given: value, arg: key, example: examples[key], line })
+function mergeSettings(typed: Settings & { host: string }, configured: Settings): Settings {
+  const schemas: Record<SettingKey, z.ZodType> = { ...answerKeys.global, ...answerKeys.network }
+  const settings: Settings = {}
+
+  for (const key of settingKeys) {
+    const value = typed[key]?.trim() ?? configured[key]
+    if (value === undefined) continue
+
+    if (!schemas[key].safeParse(value).success) {
+      const line = suggestLine(typed, [key])
+      throw new Refused('install-setting', { given: value, arg: key, example: examples[key], line })
+    }
+    settings[key] = value
   }
-  return Object.fromEntries(given.map(({ key, value }) => [key, value]))
+
+  return settings
 }
 
-/** The typed line with other settings. */
-function lineWith({ host, ...typed }: Settings & { host: string }, settings: Settings): string {
-  const options = Object.entries({ ...typed, ...settings }).filter(([, value]) => value !== undefined)
-  return [`node prepare ${host}`, ...options.map(([key, value]) => `${key}:${value}`)].join(' ')
+function findMissingKeys(settings: Settings): SettingKey[] {
+  const usesDhcp = addressKeys.every((key) => settings[key] === undefined)
+  const requiredKeys = usesDhcp ? settingKeys.filter((key) => !addressKeys.includes(key)) : settingKeys
+  return requiredKeys.filter((key) => settings[key] === undefined)
+}
+
+/** Writes the typed command again, with an example for each of these settings. */
+function suggestLine({ host, ...typed }: Settings & { host: string }, keysToFill: readonly SettingKey[]): string {
+  const options: Settings = { ...typed }
+  for (const key of keysToFill) options[key] = examples[key]
+
+  const givenOptions = Object.entries(options).filter(([, value]) => value !== undefined)
+  return [`node prepare ${host}`, ...givenOptions.map(([key, value]) => `${key}:${value}`)].join(' ')
 }

@@ -5,7 +5,7 @@ import { findAnswering, findStrandedGuests } from '../../src/cluster/nodes/membe
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
-import { commandButton } from '../../src/core/message.ts'
+import { type Action, commandButton, type Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 
 /** Lists the steps that are left when a node stays dead, each with its risk. It changes nothing itself. */
@@ -89,29 +89,41 @@ export default defineCommand({
     const [site, status] = await Promise.all([readHa(proxmox, signal), proxmox.clusterStatus({ signal })])
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
     if (online) return answer({ title: say('online', { node }) })
+
     const isQuorate = status.cluster?.quorate ?? true
-    const offline = status.members.filter((member) => !member.online).map(({ name }) => name)
+    const offlineNodes = status.members.filter((member) => !member.online).map(({ name }) => name)
+    const hasMajority = 2 * offlineNodes.length < status.members.length
+
+    // Restoring quorum is safe only if every missing node is off, and not just the one that was asked about.
+    const missingNodes = isQuorate ? [node] : offlineNodes.toSorted()
+    const answeringNode = await findAnswering(proxmox, missingNodes, signal)
+
+    const guestCount = site.guests.filter((guest) => guest.node === node).length
     const strandedCount = findStrandedGuests(site, node).length
-    const held = findHeldGuests(site, node)
-    const managedCount = site.guests.filter((guest) => guest.node === node).length - strandedCount - held.length
-    const missing = isQuorate ? [node] : offline.sort()
-    const answering = await findAnswering(proxmox, missing, signal)
-    const steps = [{ name: say('off'), value: say('offText', { nodes: missing.join(', ') }) }]
-    if (answering) steps.unshift({ name: say('network'), value: say('networkText', { node: answering }) })
+    const heldGuests = findHeldGuests(site, node)
+    const recoverableCount = guestCount - strandedCount - heldGuests.length
+
+    const steps: Field[] = []
+    if (answeringNode) steps.push({ name: say('network'), value: say('networkText', { node: answeringNode }) })
+    steps.push({ name: say('off'), value: say('offText', { nodes: missingNodes.join(', ') }) })
     if (!isQuorate) steps.push({ name: say('quorum'), value: say('quorumText') })
-    if (managedCount > 0) steps.push({ name: say('ha'), value: say('haText', { node, count: managedCount }) })
-    steps.push(...describeHeldGuests(held, node, asker.language))
+
+    if (recoverableCount > 0) steps.push({ name: say('ha'), value: say('haText', { node, count: recoverableCount }) })
+    steps.push(...describeHeldGuests(heldGuests, node, asker.language))
     if (strandedCount > 0) steps.push({ name: say('guests'), value: say('guestsText', { node, count: strandedCount }) })
-    const hasMajority = 2 * offline.length < status.members.length
+
     steps.push({ name: say('remove'), value: say(hasMajority ? 'removeText' : 'removeLaterText', { node }) })
-    const rescue = strandedCount > 0 ? [commandButton(`node rescue ${node}`, say('guests'))] : []
-    const nextSteps = isQuorate ? rescue : [commandButton('cluster expect', say('quorum'))]
+
+    const buttons: Action[] = []
+    if (!isQuorate) buttons.push(commandButton('cluster expect', say('quorum')))
+    else if (strandedCount > 0) buttons.push(commandButton(`node rescue ${node}`, say('guests')))
+
     return answer({
       title: say('title', { node }),
       state: 'warning',
-      fields: steps.map(({ name, value }, i) => ({ name: `${i + 1}. ${name}`, value })),
+      fields: steps.map(({ name, value }, index) => ({ name: `${index + 1}. ${name}`, value })),
       // Both commands refuse while a missing node answers.
-      actions: answering ? [] : nextSteps,
+      actions: answeringNode ? [] : buttons,
     })
   },
 })

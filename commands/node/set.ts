@@ -4,6 +4,7 @@ import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
+import type { Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { shellLine } from '../../src/core/shell.ts'
@@ -73,41 +74,50 @@ export default defineCommand({
     const { wakeonlan, repository } = args
     if (!wakeonlan && !repository) throw new Refused('no-setting')
     if (wakeonlan && !macAddress.test(wakeonlan)) throw new Refused('bad-mac', { given: wakeonlan })
-    const node = findNode((await proxmox.resources({ signal })).nodes, args.node, cluster).name
-    const was = await proxmox.wakeAddress(node, { signal })
-    const disable = repository ? await proxmox.enterpriseRepositories(node, { signal }) : []
-    disable.sort((a, b) => a.path.localeCompare(b.path) || a.index - b.index)
-    const ceph = await findCephReplacements(proxmox, node, disable, signal)
-    const handles = repository ? [repository, ...ceph.handles] : []
 
-    const apt = `/nodes/${node}/apt/repositories`
-    return run(nodeSet.job({ node, wakeonlan, repository, cephRepositories: ceph.handles, disable }), {
+    const { nodes } = await proxmox.resources({ signal })
+    const node = findNode(nodes, args.node, cluster).name
+    const currentMac = await proxmox.wakeAddress(node, { signal })
+
+    const enterpriseRepositories = repository ? await proxmox.enterpriseRepositories(node, { signal }) : []
+    enterpriseRepositories.sort((a, b) => a.path.localeCompare(b.path) || a.index - b.index)
+    const ceph = await findCephReplacements(proxmox, node, enterpriseRepositories, signal)
+
+    const shows: Field[] = []
+    const shell: string[] = []
+    const warnings: string[] = []
+
+    if (wakeonlan) {
+      shows.push({ name: 'Wake-on-LAN', value: `${currentMac ?? '–'} → ${wakeonlan}` })
+      shell.push(shellLine`pvesh set /nodes/${node}/config --wakeonlan ${wakeonlan}`)
+    }
+
+    if (repository) {
+      const aptPath = `/nodes/${node}/apt/repositories`
+      const handles = [repository, ...ceph.handles]
+      shows.push({ name: say('repository'), value: handles.join(', ') })
+      for (const handle of handles) shell.push(`pvesh set ${aptPath} --handle ${handle}`)
+
+      for (const { uri, path, index } of enterpriseRepositories) {
+        warnings.push(say('disables', { uri }))
+        shell.push(shellLine`pvesh create ${aptPath} --path ${path} --index ${index} --enabled 0`)
+      }
+      for (const release of ceph.releasesWithout) warnings.push(say('noCeph', { node, release }))
+    }
+
+    const payload = { node, wakeonlan, repository, cephRepositories: ceph.handles, disable: enterpriseRepositories }
+    return run(nodeSet.job(payload), {
       title: say('title', { node }),
       node,
-      shows: [
-        ...(wakeonlan ? [{ name: 'Wake-on-LAN', value: `${was ?? '–'} → ${wakeonlan}` }] : []),
-        ...(repository ? [{ name: say('repository'), value: handles.join(', ') }] : []),
-      ],
-      warnings: [
-        ...disable.map(({ uri }) => say('disables', { uri })),
-        ...ceph.releasesWithout.map((release) => say('noCeph', { node, release })),
-      ],
-      explain: {
-        shell: [
-          ...(wakeonlan ? [shellLine`pvesh set /nodes/${node}/config --wakeonlan ${wakeonlan}`] : []),
-          ...handles.map((handle) => `pvesh set ${apt} --handle ${handle}`),
-          ...disable.map(
-            ({ path, index }) => shellLine`pvesh create ${apt} --path ${path} --index ${index} --enabled 0`,
-          ),
-        ],
-        clicks: [say('click', { node })],
-      },
-      state: { was },
+      shows,
+      warnings,
+      explain: { shell, clicks: [say('click', { node })] },
+      state: { was: currentMac },
     })
   },
 })
 
-/** The no-subscription repository of each release of Ceph that loses its enterprise repository, if Proxmox offers one. */
+/** Finds the no-subscription repository of each release of Ceph that loses its enterprise repository, if Proxmox offers one. */
 async function findCephReplacements(
   proxmox: ProxmoxPort,
   node: string,
@@ -121,7 +131,7 @@ async function findCephReplacements(
   const releasesWithout: string[] = []
   for (const release of releases) {
     const handle = `ceph-${release}-no-subscription`
-    if (offered.some((one) => one.handle === handle)) handles.push(handle)
+    if (offered.some((repository) => repository.handle === handle)) handles.push(handle)
     else releasesWithout.push(release)
   }
   return { handles, releasesWithout }

@@ -7,18 +7,21 @@ import { readVoters } from '../../src/cluster/ha/voters.ts'
 import { describeNodeState, hasStatistics } from '../../src/cluster/nodes/describe-node.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
 import { asDetail, fieldOf, percentOf, usageCell } from '../../src/core/cards/marks.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/guests/find.ts'
-import { fill } from '../../src/core/language.ts'
+import { fill, type Values } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
-import type { Node, StorageOnNode } from '../../src/proxmox/port.ts'
+import type { Guest, Node, StorageOnNode } from '../../src/proxmox/port.ts'
 import list from './list.ts'
 
 const answerTimeoutMs = 3000
+
+type LiveStates = Awaited<ReturnType<typeof readFromNodes>>
+type Say = (key: 'silent' | 'wake' | 'recover', values?: Values) => string
 
 /** One node on a card. The node itself is asked, since the cluster's list shows a failed node's last report for a minute. */
 export default defineCommand({
@@ -79,79 +82,103 @@ export default defineCommand({
       const listWords = list.text[asker.language].words as Record<string, string>
       return list.plan({ ...context, say: (key, values) => fill(listWords[key] ?? key, values) })
     }
+
     const words = services.words[asker.language]
-    const { labels } = words
     const [resources, voters, manager, drains] = await Promise.all([
       readResources(proxmox, signal),
       readVoters(proxmox, { signal }),
       proxmox.managerStatus({ signal }).catch(() => undefined),
       services.drains.list(cluster),
     ])
-    const listed = findAnyNode(resources.nodes, args.node, cluster)
-    const node = listed.name
-    const isOffline = listed.status === 'offline'
+
+    const listedNode = findAnyNode(resources.nodes, args.node, cluster)
+    const node = listedNode.name
+    const isOffline = listedNode.status === 'offline'
     const host = isOffline
       ? undefined
       : await proxmox.hostStatus(node, { signal, timeoutMs: answerTimeoutMs }).catch(() => undefined)
-    const ownGuests = resources.guests.filter((guest) => guest.node === node && !guest.template)
-    const guests = await withKnownNames(ownGuests, services, cluster)
-    const current = await readFromNodes(proxmox, host ? guests : [])
-    const rows = guests.map(({ vmid, name }) => [
-      String(vmid),
-      name,
-      guestStateCell({ status: current.get(vmid)?.status ?? 'unknown', template: false }, words),
-    ])
-    const table = tableOf(['VMID', labels.name, labels.status], rows, [labels.name, labels.status])
-    const guestList = rows.length > 0 ? { table } : {}
-    const quorum =
-      voters.members.length > 1 ? [{ name: say('quorum'), value: describeQuorum(quorumOf(voters), words) }] : []
-    const titleFor = (status: Node['status']): string =>
-      say('title', { node, state: describeNodeState({ ...listed, status }, drains, words) })
+
+    const listedGuests = resources.guests.filter((guest) => guest.node === node && !guest.template)
+    const guests = await withKnownNames(listedGuests, services, cluster)
+    const liveStates = await readFromNodes(proxmox, host ? guests : [])
+
+    const writeTitle = (status: Node['status']): string =>
+      say('title', { node, state: describeNodeState({ ...listedNode, status }, drains, words) })
+
+    const isInCluster = voters.members.length > 1
+    const quorumFields = isInCluster ? [{ name: say('quorum'), value: describeQuorum(quorumOf(voters), words) }] : []
+
     if (!host) {
       const needsPerson = isOffline && (await services.drills.listManualPowerNodes(cluster)).includes(node)
-      const buttons = [commandButton(`node recover ${node}`, say('recover'))]
-      const sentences = [say('silent')]
-      if (needsPerson) sentences.push(fill(words.ha.outlook.powerOnByHand, { node }))
-      else buttons.unshift(commandButton(`node wake ${node}`, say('wake', { node })))
+      const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson }, say, words)
 
-      return answer({
-        title: titleFor(isOffline ? 'offline' : 'unknown'),
+      const card: Answer = {
+        title: writeTitle(isOffline ? 'offline' : 'unknown'),
         state: 'warning',
-        text: sentences.join(' '),
-        fields: quorum,
+        text,
+        fields: quorumFields,
         actions: isOffline ? buttons : [],
-        ...guestList,
-      })
+      }
+      return answer(addGuestTable(card, guests, liveStates, words))
     }
-    const storages = resources.storages.filter((storage) => storage.node === node)
+
     const warnings: string[] = []
     if (drains.some((drain) => drain.node === node)) warnings.push(fill(words.hosts.drained, { node }))
     if (manager?.nodes[node] === 'maintenance') warnings.push(say('maintenance'))
+
+    const storages = resources.storages.filter((storage) => storage.node === node)
+    const storageLines = storages.map((storage) => describeStorage(storage, words))
     const isHealthy = voters.quorate && warnings.length === 0 && storages.every(({ status }) => status === 'available')
-    const running = guests.filter(({ vmid }) => current.get(vmid)?.status === 'running').length
-    const areGuestsKnown = guests.length > 0 && guests.every(({ vmid }) => current.has(vmid))
-    const title = titleFor('online')
-    return answer({
+
+    const running = guests.filter(({ vmid }) => liveStates.get(vmid)?.status === 'running').length
+    const areGuestsKnown = guests.length > 0 && guests.every(({ vmid }) => liveStates.has(vmid))
+    const title = writeTitle('online')
+
+    const card: Answer = {
       title: areGuestsKnown ? say('withGuests', { title, running, count: guests.length }) : title,
       state: isHealthy ? 'ok' : 'warning',
       fields: [
         ...warnings.map((value) => ({ name: words.say.warning, value })),
-        ...quorum,
-        ...describeLoad(listed, words),
-        asDetail({ name: labels.uptime, value: formatDuration(host.uptime) }),
+        ...quorumFields,
+        ...describeLoad(listedNode, words),
+        asDetail({ name: words.labels.uptime, value: formatDuration(host.uptime) }),
         asDetail({ name: say('version'), value: `Proxmox VE ${host.version}, Linux ${host.kernel}` }),
-        {
-          name: labels.storage,
-          value: storages.map((storage) => describeStorage(storage, words)).join('\n') || words.say.none,
-        },
+        { name: words.labels.storage, value: storageLines.join('\n') || words.say.none },
       ],
-      ...guestList,
-    })
+    }
+    return answer(addGuestTable(card, guests, liveStates, words))
   },
 })
 
+/** @param needsPerson Quorum has no means to power the node on */
+function adviseOnUnreachableNode(
+  { node, needsPerson }: { node: string; needsPerson: boolean },
+  say: Say,
+  words: Words,
+) {
+  const recoverButton = commandButton(`node recover ${node}`, say('recover'))
+  if (needsPerson) {
+    return { text: `${say('silent')} ${fill(words.ha.outlook.powerOnByHand, { node })}`, buttons: [recoverButton] }
+  }
+
+  const wakeButton = commandButton(`node wake ${node}`, say('wake', { node }))
+  return { text: say('silent'), buttons: [wakeButton, recoverButton] }
+}
+
+function addGuestTable(card: Answer, guests: readonly Guest[], liveStates: LiveStates, words: Words): Answer {
+  if (guests.length === 0) return card
+
+  const { labels } = words
+  const rows = guests.map(({ vmid, name }) => {
+    const status = liveStates.get(vmid)?.status ?? 'unknown'
+    return [String(vmid), name, guestStateCell({ status, template: false }, words)]
+  })
+  return { ...card, table: tableOf(['VMID', labels.name, labels.status], rows, [labels.name, labels.status]) }
+}
+
 function describeLoad(node: Node, { labels, say }: Words): Field[] {
   if (!hasStatistics(node)) return [labels.cpu, labels.memory].map((name) => ({ name, value: say.unknown }))
+
   const percent = percentOf(node.cpu, 1)
   return [
     { name: labels.cpu, value: `${percent} % (${node.cpus} CPU)`, percent },

@@ -8,7 +8,6 @@ import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import nodeUndrain from '../../workers/nodes/node-undrain.ts'
 
@@ -83,32 +82,38 @@ export default defineCommand({
   examples: [{ say: 'node undrain pve3', refuses: 'not-drained' }],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
-    const drain = (await services.drains.list(cluster)).find(
-      ({ node }) => node.toLowerCase() === args.node.toLowerCase(),
-    )
+    const drains = await services.drains.list(cluster)
+    const drain = drains.find(({ node }) => node.toLowerCase() === args.node.toLowerCase())
     const sids = drain && args.migrate ? await findDrainedGuests(proxmox, drain) : []
+
     const facts = await readMigrationFacts(proxmox, (guest) => sids.includes(sidOf(guest)), signal)
     const site = facts.site.ha
     refuseWithoutQuorum(site, cluster)
+
     const node = findNode(site.nodes, args.node, cluster).name
     const { failbacks, failbackSids } = findDisabledFailbacks(site, node)
     if (!drain && failbacks.length === 0) throw new Refused('not-drained', { node })
-    const ids = failbacks.map(({ id }) => id)
-    const { moves, stays } = planReturn(facts, { node, sids, failbackSids })
+
     // The job forgets which guests belong here, so it must not run while none of them can return.
+    const { moves, stays } = planReturn(facts, { node, sids, failbackSids })
     if (stays.some(({ why }) => why === 'maintenance')) throw new Refused('undrain-in-maintenance', { node })
     if (stays.some(({ why }) => why === 'not-ready')) throw new Refused('ha-node-not-ready', { node })
+
+    const ids = failbacks.map(({ id }) => id)
+    const shows = [
+      ...moves.map((move) => describeMove(move, words)),
+      ...stays.map((stay) => describeStay(stay, node, words)),
+    ]
+    if (ids.length > 0) shows.push({ name: say('failbacks'), value: say('byHa', { ids: ids.join(', ') }) })
+
+    const restartsGuest = moves.some((move) => kindOfMove(move) === 'restarts')
     return run(nodeUndrain.job({ node, failbacks, moves }), {
       title: say('title', { node }),
       node,
-      risk: moves.some((move) => kindOfMove(move) === 'restarts') ? 'endangers' : 'changes',
-      shows: [
-        ...moves.map((move) => describeMove(move, words)),
-        ...stays.map((stay) => describeStay(stay, node, words)),
-        ...optionalField(say('failbacks'), ids.length > 0 && say('byHa', { ids: ids.join(', ') })),
-      ],
+      risk: restartsGuest ? 'endangers' : 'changes',
+      shows,
       explain: {
-        shell: [...failbacks.map((place) => failbackLine(place, true)), ...moves.map(moveLine)],
+        shell: [...failbacks.map((place) => failbackLine(place, { isOn: true })), ...moves.map(moveLine)],
         clicks: [
           ...ids.map((id) => say('click', { id })),
           ...moves.map(({ name }) => say('migrateClick', { name, node })),

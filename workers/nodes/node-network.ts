@@ -2,6 +2,7 @@ import { z } from 'zod'
 import {
   describeInterface,
   hasChange,
+  type InterfaceChange,
   interfaceChange,
   noInterface,
   toApiParams,
@@ -10,9 +11,19 @@ import { readNodeState } from '../../src/cluster/nodes/node-state.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { membershipChanges } from '../../src/core/expected.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 const backWithinMs = 180_000
+
+/** The change of the interface on one node. */
+interface NodeChange {
+  node: string
+  /** The description of the interface when the job was planned. */
+  plannedFrom: string
+  settings: InterfaceChange
+  remove: boolean
+}
 
 /**
  * Changes one interface on several nodes. The next node follows only when the previous one is back in the cluster.
@@ -20,7 +31,7 @@ const backWithinMs = 180_000
  */
 export default defineWorker({
   payload: z.object({
-    /** `was`: the settings of the interface when the job was planned. */
+    /** `was` describes the interface as it was when the job was planned. */
     nodes: z.array(z.object({ node: z.string(), was: z.string() })).min(1),
     remove: z.boolean(),
     change: interfaceChange,
@@ -58,71 +69,101 @@ export default defineWorker({
     },
   },
   async run({ payload, proxmox, step, change, effect, until, shows, say, expectChanges }) {
-    const { nodes, remove, change: wanted } = payload
-    const { iface } = wanted
-    for (const [i, { node, was }] of nodes.entries()) {
-      const round = i + 1
-      const read = async () => {
-        const { interfaces, changes } = await proxmox.hostNetwork(node)
-        return { found: interfaces.find((one) => one.iface === iface), pending: changes }
-      }
-      const isDone = async () => {
-        const { found } = await read()
-        return remove ? found === undefined : hasChange(found, wanted)
-      }
-      const before = await step('before', () => readNodeState(proxmox, node, true), round)
-      const note = {
-        call: `${remove ? 'DELETE' : was === noInterface ? 'POST' : 'PUT'} /nodes/${node}/network`,
+    const { nodes, remove, change: settings } = payload
+    const { iface } = settings
+
+    for (const [index, { node, was: plannedFrom }] of nodes.entries()) {
+      const round = index + 1
+      const nodeChange: NodeChange = { node, plannedFrom, settings, remove }
+      const stateBefore = await step('before', () => readNodeState(proxmox, node, { isAlone: true }), round)
+
+      const request = {
+        call: `${chooseHttpMethod(nodeChange)} /nodes/${node}/network`,
         id: iface,
-        isDone,
-        async send() {
-          const { found, pending } = await read()
-          // Proxmox would apply the pending changes of other people together with this one.
-          if (pending !== undefined || describeInterface(found) !== was) {
-            throw new Refused('network-changed', { iface, node, was })
-          }
-          if (remove) return proxmox.deleteInterface(node, iface)
-          const params = toApiParams(found, wanted)
-          return found
-            ? proxmox.updateInterface(node, iface, params)
-            : proxmox.createInterface(node, { iface, ...params })
-        },
+        isDone: () => isChanged(proxmox, nodeChange),
+        send: () => writePendingChange(proxmox, nodeChange),
       }
-      await change('note', note, round)
-      const difference = await step('show', async () => (await read()).pending ?? '', round)
+      await change('note', request, round)
+
+      const difference = await step('show', async () => (await proxmox.hostNetwork(node)).changes ?? '', round)
       if (difference === '') continue
       await shows([{ name: say('diff', { node }), value: difference }])
+
       await expectChanges(membershipChanges(node), { forMs: backWithinMs })
-      const apply = { node, types: ['srvreload'], send: () => proxmox.applyNetwork(node) }
-      const upid = await effect('apply', apply, round)
+      const upid = await effect('apply', { node, types: ['srvreload'], send: () => proxmox.applyNetwork(node) }, round)
+
       // If the node has lost its network, nobody can say how the task ended, so there is one time limit for both.
-      const isBack = async () => {
-        const exit = await proxmox.task(upid).then(
-          (task) => task.exit,
-          () => undefined,
-        )
-        if (exit === undefined) return undefined
-        if (!/^(?:OK|WARNINGS)/.test(exit)) throw new Refused('task-failed', { type: 'srvreload' }, { raw: exit })
-        const state = await readNodeState(proxmox, node, true).catch(() => undefined)
-        return state?.online && state.quorate && state.votes >= before.votes ? true : undefined
-      }
-      const checkResult = async () => {
-        if (!(await until(isBack, { everyMs: 2000, withinMs: backWithinMs }))) {
-          throw new Refused('network-not-back', { node, iface })
-        }
-        if (!(await isDone())) {
-          throw new Refused('network-not-so', { node, iface, now: describeInterface((await read()).found) })
-        }
+      const waitUntilBack = async () => {
+        const check = () => checkBackInCluster(proxmox, { node, upid, votesBefore: stateBefore.votes })
+        const isBack = await until(check, { everyMs: 2000, withinMs: backWithinMs })
+        if (!isBack) throw new Refused('network-not-back', { node, iface })
+
+        await verifyChange(proxmox, nodeChange)
         return true
       }
-      await step('back', checkResult, round)
+      await step('back', waitUntilBack, round)
     }
+
     return { values: { iface, nodes: nodes.map(({ node }) => node).join(', ') } }
   },
   async leftovers({ payload: { nodes }, proxmox, say }) {
-    const lines = nodes.map(async ({ node }) =>
-      (await proxmox.hostNetwork(node)).changes === undefined ? [] : [say('pending', { node })],
-    )
-    return (await Promise.all(lines)).flat()
+    const networks = await Promise.all(nodes.map(({ node }) => proxmox.hostNetwork(node)))
+    const pendingNodes = nodes.filter((_, index) => networks[index]!.changes !== undefined)
+    return pendingNodes.map(({ node }) => say('pending', { node }))
   },
 })
+
+function chooseHttpMethod({ remove, plannedFrom }: NodeChange): 'POST' | 'PUT' | 'DELETE' {
+  if (remove) return 'DELETE'
+  return plannedFrom === noInterface ? 'POST' : 'PUT'
+}
+
+async function readInterface(proxmox: ProxmoxWriterPort, { node, settings }: NodeChange) {
+  const { interfaces, changes } = await proxmox.hostNetwork(node)
+  return { current: interfaces.find(({ iface }) => iface === settings.iface), hasPendingChanges: changes !== undefined }
+}
+
+async function isChanged(proxmox: ProxmoxWriterPort, nodeChange: NodeChange): Promise<boolean> {
+  const { current } = await readInterface(proxmox, nodeChange)
+  return nodeChange.remove ? current === undefined : hasChange(current, nodeChange.settings)
+}
+
+/** Proxmox keeps a change of the network pending until it is applied. */
+async function writePendingChange(proxmox: ProxmoxWriterPort, nodeChange: NodeChange): Promise<void> {
+  const { node, plannedFrom, settings, remove } = nodeChange
+  const { iface } = settings
+
+  // Proxmox would apply the pending changes of other people together with this one.
+  const { current, hasPendingChanges } = await readInterface(proxmox, nodeChange)
+  if (hasPendingChanges || describeInterface(current) !== plannedFrom) {
+    throw new Refused('network-changed', { iface, node, was: plannedFrom })
+  }
+
+  if (remove) return proxmox.deleteInterface(node, iface)
+
+  const params = toApiParams(current, settings)
+  if (current) return proxmox.updateInterface(node, iface, params)
+  return proxmox.createInterface(node, { iface, ...params })
+}
+
+/** Returns true once the reload has ended and the cluster has as many votes as before. */
+async function checkBackInCluster(
+  proxmox: ProxmoxWriterPort,
+  { node, upid, votesBefore }: { node: string; upid: string; votesBefore: number },
+): Promise<true | undefined> {
+  const task = await proxmox.task(upid).catch(() => undefined)
+  if (task?.exit === undefined) return undefined
+  if (!/^(?:OK|WARNINGS)/.test(task.exit)) throw new Refused('task-failed', { type: 'srvreload' }, { raw: task.exit })
+
+  const state = await readNodeState(proxmox, node, { isAlone: true }).catch(() => undefined)
+  const isBack = state?.online && state.quorate && state.votes >= votesBefore
+  return isBack ? true : undefined
+}
+
+async function verifyChange(proxmox: ProxmoxWriterPort, nodeChange: NodeChange): Promise<void> {
+  if (await isChanged(proxmox, nodeChange)) return
+
+  const { node, settings } = nodeChange
+  const { current } = await readInterface(proxmox, nodeChange)
+  throw new Refused('network-not-so', { node, iface: settings.iface, now: describeInterface(current) })
+}

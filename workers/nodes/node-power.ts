@@ -112,48 +112,53 @@ export default defineWorker({
   async run(context) {
     const { payload, job, proxmox, step, change, until, say, expectChanges, signal } = context
     const { node, action } = payload
+
     const expected = await step('predict', () => predictImpact(proxmox, payload, signal))
     // After a crash this shows whether the node has rebooted. If Redis has lost it, the signed time of the order counts.
-    const since = await step(
-      'predict',
-      async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node)),
-      2,
-    )
-    const command = { node, action, since: { node: job.ordered.node, at: since } }
+    const readStartTime = async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
+    const startTime = await step('predict', readStartTime, 2)
+    const command = { node, action, since: { node: job.ordered.node, at: startTime } }
+
     const readState = async () => {
-      const state = await readNodeState(proxmox, node, payload.lone || expected.isOnlyWayIn)
+      const state = await readNodeState(proxmox, node, { isAlone: payload.lone || expected.isOnlyWayIn })
       const hasRebooted = state.uptime !== undefined && (await hasBootedSince(proxmox, command, state.uptime))
       if (hasRebooted && action === 'shutdown') throw new Refused('booted-since', { node })
-      return { ...state, hasRebooted, isDown: hasRebooted || !(state.online || state.lacksApi) }
+
+      const isUp = state.online || state.lacksApi
+      return { ...state, hasRebooted, isDown: hasRebooted || !isUp }
     }
+
     const waitFor = (isReached: (state: Awaited<ReturnType<typeof readState>>) => boolean, withinMs: number) => {
-      const look = async () => {
+      const checkState = async () => {
         const state = await readState()
         return isReached(state) ? state : undefined
       }
-      return until(look, { everyMs: 2000, withinMs })
+      return until(checkState, { everyMs: 2000, withinMs })
     }
 
     const nooutOwner = action === 'reboot' && expected.stopsOsds ? await setNoout(context) : 'nobody'
     const expectOutage = (forMs: number) => expectChanges(expected.changes, { forMs, afterFailureMs: bootsWithinMs })
     const expectWhileRunning = (forMs: number) => expectChanges(expected.changes, { forMs })
     await expectWhileRunning(downWithinMs)
+
     let isSent = job.mayHaveActed
     await change('act', {
       call: `POST /nodes/${node}/status`,
       id: `${action} ${node}`,
       async isDone() {
         // A node that an earlier attempt has told to go down fails some reads until it is off.
-        const waited = isSent ? await waitFor(() => true, downWithinMs) : undefined
-        const { isDown, lacksApi, seenBy } = waited ?? (await readState())
+        const awaitedState = isSent ? await waitFor(() => true, downWithinMs) : undefined
+        const { isDown, lacksApi, seenBy } = awaitedState ?? (await readState())
+
         // It may be starting again already, or only this process cannot reach it.
-        if (lacksApi || (seenBy === undefined && !isSent))
-          throw new Unavailable('node-unreachable', { service: `Proxmox ${job.cluster}` })
+        const isUncertain = lacksApi || (seenBy === undefined && !isSent)
+        if (isUncertain) throw new Unavailable('node-unreachable', { service: `Proxmox ${job.cluster}` })
         return isDown
       },
       async send() {
         // A job that is resumed, or is a part of another, was planned long before this moment.
         if (expected.needsCephCheck) await requireCephAllowsStop(proxmox, node, job.language, { signal })
+
         isSent = true
         await expectOutage(downWithinMs)
         await sendPowerCommand(context, command, () => proxmox.hostPower(node, action)).catch(async (error) => {
@@ -163,41 +168,53 @@ export default defineWorker({
       },
       showsWithinMs,
     })
+
     await expectOutage(downWithinMs)
     const { seenBy } = await step('down', async () => {
       const state = await waitFor(({ isDown }) => isDown, downWithinMs)
       if (!state) throw new Refused('still-up', { node })
       return { seenBy: state.seenBy }
     })
+
     if (action === 'shutdown') {
-      const missing = await step('recovered', async () => {
-        let waiting = expected.recovering
-        const haveRecovered = async () => {
-          if (waiting.length > 0) waiting = await notRecovered(proxmox, node, waiting).catch(() => waiting)
-          return waiting.length === 0 || undefined
+      const unrecoveredGuests = await step('recovered', async () => {
+        let pendingGuests = expected.recovering
+        const checkRecovered = async () => {
+          if (pendingGuests.length > 0) {
+            pendingGuests = await listUnrecovered(proxmox, node, pendingGuests).catch(() => pendingGuests)
+          }
+          return pendingGuests.length === 0 ? true : undefined
         }
-        await until(haveRecovered, { everyMs: 2000, withinMs: expected.recoveryMs })
-        return waiting
+        await until(checkRecovered, { everyMs: 2000, withinMs: expected.recoveryMs })
+        return pendingGuests
       })
+
       const now = seenBy === undefined ? say('offAlone') : say('off', { seen: seenBy })
-      const warnings = missing.map(({ name, sid }) => say('notRecovered', { name, guest: sid.replace(/^.*:/, '') }))
+      const warnings = unrecoveredGuests.map(({ name, sid }) =>
+        say('notRecovered', { name, guest: sid.replace(/^.*:/, '') }),
+      )
+
       const needsPerson = (await context.drills.listManualPowerNodes(job.cluster)).includes(node)
-      const how = needsPerson ? fill(context.words.ha.outlook.powerOnByHand, { node }) : say('wake', { node })
-      return { values: { node, now }, fields: [{ name: node, value: how }], warnings }
+      const powerOnHint = needsPerson ? fill(context.words.ha.outlook.powerOnByHand, { node }) : say('wake', { node })
+      return { values: { node, now }, fields: [{ name: node, value: powerOnHint }], warnings }
     }
+
     await expectOutage(bootsWithinMs)
     const back = await step('back', async () => {
-      const state = await waitFor((one) => one.online && one.quorate && one.hasRebooted, backWithinMs)
-      if (!state && (await readState()).lacksApi) throw new Refused('node-without-api', { node })
-      if (!state) throw new Refused('not-back', { node })
-      return { values: { node, now: say('back', { votes: state.votes, expected: state.expected }) } }
+      const state = await waitFor(({ online, quorate, hasRebooted }) => online && quorate && hasRebooted, backWithinMs)
+      if (state) return { values: { node, now: say('back', { votes: state.votes, expected: state.expected }) } }
+
+      const { lacksApi } = await readState()
+      if (lacksApi) throw new Refused('node-without-api', { node })
+      throw new Refused('not-back', { node })
     })
+
     await expectWhileRunning(bootsWithinMs)
     return { ...back, ...(await releaseNoout(context, nooutOwner)) }
   },
   cleanUp: cleanUpNoout,
   async hasActed({ payload, job, proxmox }) {
-    const { uptime, lacksApi } = await readNodeState(proxmox, payload.node, payload.lone)
+    const { uptime, lacksApi } = await readNodeState(proxmox, payload.node, { isAlone: payload.lone })
     if (uptime === undefined) return !lacksApi
     return hasBootedSince(proxmox, { node: payload.node, since: job.ordered }, uptime)
   },
@@ -220,6 +237,7 @@ async function predictImpact(
     readNodeStop(proxmox, { node, kind: action }, signal),
     isOnlyWayIn(proxmox, node, signal),
   ])
+
   const staysOff = action === 'shutdown'
   const recovering = impact.predictions.filter(({ outcome }) => outcome === 'moves')
   return {
@@ -232,13 +250,13 @@ async function predictImpact(
   }
 }
 
-/** Those of the guests that HA has not started on another node yet. */
-async function notRecovered(
+/** Lists those of the guests that HA has not started on another node yet. */
+async function listUnrecovered(
   proxmox: ProxmoxWriterPort,
   node: string,
   recovering: readonly { sid: string; name: string }[],
 ) {
   const entries = await proxmox.haStatus({ avoid: [node] })
-  const runs = (sid: string) => entries.some((one) => one.sid === sid && one.node !== node && one.state === 'started')
-  return recovering.filter(({ sid }) => !runs(sid))
+  const startedElsewhere = entries.filter((entry) => entry.node !== node && entry.state === 'started')
+  return recovering.filter(({ sid }) => !startedElsewhere.some((entry) => entry.sid === sid))
 }

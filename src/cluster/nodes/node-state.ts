@@ -11,37 +11,44 @@ export interface NodeState {
   lacksApi: boolean
   /** Whether that member has quorum. */
   quorate: boolean
-  /** Votes present, and all votes. */
+  /** The votes that are present. */
   votes: number
+  /** The votes of the whole cluster. */
   expected: number
   /** Seconds since it booted, while it is online. */
   uptime?: number
-  /** The member that reported it. Absent when none answers. */
+  /** The member that reported the state, if any answered. */
   seenBy?: string
 }
 
 /**
- * Asks another member about a node, and the node itself if it is online. If there is no other to ask (`isAlone`), a node
- * that does not answer counts as off; else the call fails.
+ * Asks another member about a node, and the node itself if it is online.
+ * @param isAlone there may be no other member to ask, so a node that does not answer counts as off instead of failing the call
  */
-export async function readNodeState(proxmox: ProxmoxPort, node: string, isAlone = false): Promise<NodeState> {
+export async function readNodeState(proxmox: ProxmoxPort, node: string, { isAlone = false } = {}): Promise<NodeState> {
   const status = await proxmox.clusterStatus({ avoid: [node] }).catch((error: unknown) => {
-    const isAnswer = error instanceof CertificateMismatch || error instanceof CertificateUntrusted
-    if (isAlone && !isAnswer) return undefined
+    // A node that shows a wrong certificate has answered, so it is not off.
+    const isCertificateError = error instanceof CertificateMismatch || error instanceof CertificateUntrusted
+    if (isAlone && !isCertificateError) return undefined
     throw error
   })
   if (!status) return { online: false, lacksApi: false, quorate: false, votes: 0, expected: 1 }
+
   const quorum = quorumOf(await readVotersOf(status, proxmox, { avoid: [node] }))
-  const isMember = status.members.some((one) => one.name === node && one.online)
-  const answer = isMember ? await proxmox.hostStatus(node).catch(() => undefined) : undefined
-  const seenBy = status.members.find(({ local }) => local)?.name
-  return {
-    online: answer !== undefined,
-    lacksApi: isMember && answer === undefined,
+  const isSeenOnline = status.members.some(({ name, online }) => name === node && online)
+  const hostStatus = isSeenOnline ? await proxmox.hostStatus(node).catch(() => undefined) : undefined
+
+  const state: NodeState = {
+    online: hostStatus !== undefined,
+    lacksApi: isSeenOnline && hostStatus === undefined,
     quorate: status.cluster?.quorate ?? true,
     votes: quorum.present,
     expected: quorum.expected,
-    ...(answer === undefined ? {} : { uptime: answer.uptime }),
-    ...(seenBy === undefined ? {} : { seenBy }),
   }
+  if (hostStatus) state.uptime = hostStatus.uptime
+
+  const answeringMember = status.members.find(({ local }) => local)
+  if (answeringMember) state.seenBy = answeringMember.name
+
+  return state
 }

@@ -1,3 +1,4 @@
+// With failback, HA migrates a guest back to its preferred node at once. So a drain disables it, and notes that in a comment.
 import { z } from 'zod'
 import type { ProxmoxPort, ProxmoxWriterPort } from '../../../core/ports.ts'
 import type { HaSite } from '../../guests/ha-state.ts'
@@ -12,11 +13,12 @@ export async function readFailback(
   { what, id }: FailbackPlace,
 ): Promise<{ comment: string | undefined; isOn: boolean }> {
   if (what === 'resource') {
-    const found = (await proxmox.haResources()).find(({ sid }) => sid === id)
-    return { comment: found?.comment, isOn: found?.failback ?? true }
+    const resource = (await proxmox.haResources()).find(({ sid }) => sid === id)
+    return { comment: resource?.comment, isOn: resource?.failback ?? true }
   }
-  const found = (await proxmox.haGroups()).find(({ group }) => group === id)
-  return { comment: found?.comment, isOn: !found?.nofailback }
+
+  const group = (await proxmox.haGroups()).find((candidate) => candidate.group === id)
+  return { comment: group?.comment, isOn: !group?.nofailback }
 }
 
 export async function setFailback(
@@ -30,21 +32,24 @@ export async function setFailback(
 }
 
 /** Whether `node drain` has disabled it for this node, and nobody has enabled it since: a note in the comment says so. */
-export const isDrained = async (proxmox: ProxmoxPort, place: FailbackPlace, node: string): Promise<boolean> =>
-  unmarked((await readFailback(proxmox, place)).comment, node) !== undefined
+export async function isDrained(proxmox: ProxmoxPort, place: FailbackPlace, node: string): Promise<boolean> {
+  const { comment } = await readFailback(proxmox, place)
+  return unmarked(comment, node) !== undefined
+}
 
-/** The command that does the same in a shell. */
-export const failbackLine = ({ what, id }: FailbackPlace, isOn: boolean): string =>
-  what === 'group'
-    ? `ha-manager groupset ${id} --nofailback ${Number(!isOn)}`
-    : `ha-manager set ${id} --failback ${Number(isOn)}`
+/** Writes the shell command that does the same as `setFailback`. */
+export function failbackLine({ what, id }: FailbackPlace, { isOn }: { isOn: boolean }): string {
+  if (what === 'group') return `ha-manager groupset ${id} --nofailback ${Number(!isOn)}`
+  return `ha-manager set ${id} --failback ${Number(isOn)}`
+}
 
-/** Where failback must be disabled so that HA does not reverse these migrations at once. */
+/** Finds where failback must be disabled so that HA does not reverse these migrations at once. */
 export function findFailbacksToDisable({ managed, groups }: HaSite, moves: readonly Move[]): FailbackPlace[] {
-  const bouncing = managed.filter(({ sid }) => moves.some((move) => move.sid === sid && move.bounces))
-  if (!groups) return bouncing.map(({ sid }) => ({ what: 'resource', id: sid }))
+  const returningGuests = managed.filter(({ sid }) => moves.some((move) => move.sid === sid && move.bounces))
+  if (!groups) return returningGuests.map(({ sid }) => ({ what: 'resource', id: sid }))
+
   return groups
-    .filter(({ group }) => bouncing.some((one) => one.group === group))
+    .filter(({ group }) => returningGuests.some((guest) => guest.group === group))
     .map(({ group }) => ({ what: 'group', id: group }))
 }
 
@@ -58,6 +63,7 @@ export function findDisabledFailbacks(
     ...managed.filter(isMarked).map(({ sid }) => ({ what: 'resource' as const, id: sid })),
     ...groups.filter(isMarked).map(({ group }) => ({ what: 'group' as const, id: group })),
   ]
+
   const affected = managed.filter(({ sid, group }) => failbacks.some(({ id }) => id === sid || id === group))
   return { failbacks, failbackSids: affected.map(({ sid }) => sid) }
 }

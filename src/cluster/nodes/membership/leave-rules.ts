@@ -2,6 +2,7 @@ import { Refused } from '../../../core/errors.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { readCeph } from '../../ceph/read.ts'
 import { redundancyOf } from '../../ceph/redundancy.ts'
+import { sumVotes } from '../../ha/quorum.ts'
 
 /** Facts about a node that can be removed. */
 export interface Removal {
@@ -55,10 +56,6 @@ export async function checkRemoval(
     .map(({ storage }) => storage)
 
   return { cluster, witnesses, votes: remainingVotes, storages, replicationJobs }
-}
-
-function sumVotes(voters: readonly { votes: number }[]): number {
-  return voters.reduce((sum, { votes }) => sum + votes, 0)
 }
 
 /** A disconnected member reports all others offline, so two members must agree. */

@@ -1,6 +1,7 @@
 import { Refused } from '../../../core/errors.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { quoteForShell, shellOptions } from '../../../core/shell.ts'
+import type { HostInterface } from '../../../proxmox/replies/network.ts'
 import {
   describeInterface,
   hasChange,
@@ -12,9 +13,11 @@ import {
   withChange,
 } from './network.ts'
 
-interface Order {
-  /** `ports`: those of a bond too. */
-  wanted: Omit<InterfaceChange, 'type' | 'slaves'>
+export type NodeNetwork = { node: string } & Awaited<ReturnType<ProxmoxPort['hostNetwork']>>
+
+export interface InterfaceRequest {
+  /** Here `ports` also stands for the members of a bond, which Proxmox calls slaves. */
+  settings: Omit<InterfaceChange, 'type' | 'slaves'>
   /** Needed only for a new interface. */
   type?: InterfaceChange['type'] | undefined
   remove: boolean
@@ -27,60 +30,100 @@ interface Order {
  * @param addresses the node's management address and those of its corosync links
  * @throws Refused if the change is not possible there, or could disconnect the node
  */
-export function planInterface(
-  { node, interfaces, changes }: { node: string } & Awaited<ReturnType<ProxmoxPort['hostNetwork']>>,
-  { wanted, remove, isAtConsole, ...order }: Order,
-  addresses: readonly string[],
-) {
-  const { iface, ports = [], rawDevice } = wanted
-  const current = interfaces.find((one) => one.iface === iface)
-  const values = { node, iface }
-  if (changes !== undefined) throw new Refused('network-pending', values)
-  const known = interfaces.map((one) => one.iface)
-  const needed = [...(remove ? [iface] : []), ...ports, ...(rawDevice === undefined ? [] : [rawDevice])]
-  const missing = needed.find((name) => !known.includes(name))
-  if (missing !== undefined) {
-    throw new Refused('network-no-port', { ...values, port: missing, known: known.join(', ') })
-  }
-  const type = order.type ?? current?.type
-  if (type === undefined) throw new Refused('network-type', values)
-  if (current && current.type !== type) throw new Refused('network-other-type', { ...values, type: current.type })
-  if (!isChangeable(type)) throw new Refused('network-other-type', { ...values, type })
+export function planInterface(network: NodeNetwork, request: InterfaceRequest, addresses: readonly string[]) {
+  const { node, interfaces } = network
+  const { settings, remove, isAtConsole } = request
+  const { iface, ports = [] } = settings
+  const current = interfaces.find((entry) => entry.iface === iface)
 
-  const carrying = interfacesCarrying(interfaces, addresses)
-  const critical = [iface, ...ports].filter((name) => carrying.has(name))
-  if (critical.length > 0 && !isAtConsole) {
-    throw new Refused('network-carries', { ...values, carries: critical.join(', ') })
+  if (network.changes !== undefined) throw new Refused('network-pending', { node, iface })
+  refuseUnknownInterfaces(network, request)
+  const type = resolveType(node, request, current)
+
+  const carriers = interfacesCarrying(interfaces, addresses)
+  const criticalNames = [iface, ...ports].filter((name) => carriers.has(name))
+  const isCritical = criticalNames.length > 0
+  if (isCritical && !isAtConsole) {
+    throw new Refused('network-carries', { node, iface, carries: criticalNames.join(', ') })
   }
-  for (const port of ports) {
-    const owner = interfaces.find((one) => one.iface !== iface && [...one.ports, ...one.slaves].includes(port))
-    if (owner) throw new Refused('network-port-taken', { ...values, port, owner: owner.iface })
-  }
-  const change = type === 'bond' ? { ...wanted, type, ports: undefined, slaves: wanted.ports } : { ...wanted, type }
-  const options = shellOptions(toApiParams(current, change))
-  const quotedName = quoteForShell(iface)
-  const path = `/nodes/${node}/network`
+
+  refuseTakenPorts(network, iface, ports)
+
+  const change =
+    type === 'bond' ? { ...settings, type, ports: undefined, slaves: settings.ports } : { ...settings, type }
   return {
     node,
     change,
-    was: describeInterface(current),
+    before: describeInterface(current),
     after: remove ? noInterface : describeInterface(withChange(current, change)),
     isDone: !remove && hasChange(current, change),
-    isCritical: critical.length > 0,
-    shell: remove
-      ? `pvesh delete ${path}/${quotedName}`
-      : `pvesh ${current ? `set ${path}/${quotedName}` : `create ${path} --iface ${quotedName}`} ${options}`,
+    isCritical,
+    shell: writeShellCommand(node, { current, change, remove }),
   }
+}
+
+function refuseUnknownInterfaces({ node, interfaces }: NodeNetwork, { settings, remove }: InterfaceRequest): void {
+  const { iface, ports = [], rawDevice } = settings
+
+  const neededNames = remove ? [iface, ...ports] : [...ports]
+  if (rawDevice !== undefined) neededNames.push(rawDevice)
+
+  const knownNames = interfaces.map((entry) => entry.iface)
+  const unknownName = neededNames.find((name) => !knownNames.includes(name))
+  if (unknownName !== undefined) {
+    throw new Refused('network-no-port', { node, iface, port: unknownName, known: knownNames.join(', ') })
+  }
+}
+
+function resolveType(
+  node: string,
+  request: InterfaceRequest,
+  current: HostInterface | undefined,
+): InterfaceChange['type'] {
+  const values = { node, iface: request.settings.iface }
+  const type = request.type ?? current?.type
+
+  if (type === undefined) throw new Refused('network-type', values)
+  if (current && current.type !== type) throw new Refused('network-other-type', { ...values, type: current.type })
+  if (!isChangeable(type)) throw new Refused('network-other-type', { ...values, type })
+  return type
+}
+
+function refuseTakenPorts({ node, interfaces }: NodeNetwork, iface: string, ports: readonly string[]): void {
+  const otherInterfaces = interfaces.filter((entry) => entry.iface !== iface)
+
+  for (const port of ports) {
+    const owner = otherInterfaces.find((other) => other.ports.includes(port) || other.slaves.includes(port))
+    if (owner) throw new Refused('network-port-taken', { node, iface, port, owner: owner.iface })
+  }
+}
+
+function writeShellCommand(
+  node: string,
+  { current, change, remove }: { current: HostInterface | undefined; change: InterfaceChange; remove: boolean },
+): string {
+  const path = `/nodes/${node}/network`
+  const quotedName = quoteForShell(change.iface)
+  if (remove) return `pvesh delete ${path}/${quotedName}`
+
+  const options = shellOptions(toApiParams(current, change))
+  if (current) return `pvesh set ${path}/${quotedName} ${options}`
+  return `pvesh create ${path} --iface ${quotedName} ${options}`
 }
 
 export const splitList = (text: string): string[] => text.split(/[\s,;]+/).filter(Boolean)
 
-/** Node → its management address and the addresses of its corosync links. */
+/** Reads each node's management address and the addresses of its corosync links. */
 export async function readAddresses(proxmox: ProxmoxPort, signal: AbortSignal): Promise<Map<string, string[]>> {
-  const [{ members }, corosync] = await Promise.all([
+  const [{ members }, corosyncNodes] = await Promise.all([
     proxmox.clusterStatus({ signal }),
     proxmox.corosyncNodes({ signal }),
   ])
-  const linksOf = (node: string) => corosync.find(({ name }) => name === node)?.links ?? []
-  return new Map(members.map(({ name, ip }) => [name, [...(ip === undefined ? [] : [ip]), ...linksOf(name)]]))
+
+  const addressesByNode = new Map<string, string[]>()
+  for (const { name, ip } of members) {
+    const links = corosyncNodes.find((corosyncNode) => corosyncNode.name === name)?.links ?? []
+    addressesByNode.set(name, ip === undefined ? links : [ip, ...links])
+  }
+  return addressesByNode
 }

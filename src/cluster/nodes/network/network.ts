@@ -2,12 +2,12 @@ import { z } from 'zod'
 import type { HostInterface } from '../../../proxmox/replies/network.ts'
 import { present } from '../../../proxmox/replies/parse.ts'
 
-const types = ['bridge', 'bond', 'vlan'] as const
+const changeableTypes = ['bridge', 'bond', 'vlan'] as const
 
 /** Wanted settings of a network interface, named as in `HostInterface`. Those that are absent stay as they are. */
 export const interfaceChange = z.strictObject({
   iface: z.string(),
-  type: z.enum(types),
+  type: z.enum(changeableTypes),
   ports: z.array(z.string()).optional(),
   slaves: z.array(z.string()).optional(),
   bondMode: z.string().optional(),
@@ -21,7 +21,9 @@ export const interfaceChange = z.strictObject({
 })
 export type InterfaceChange = z.output<typeof interfaceChange>
 
-export const isChangeable = (type: string): type is InterfaceChange['type'] => types.some((one) => one === type)
+export function isChangeable(type: string): type is InterfaceChange['type'] {
+  return changeableTypes.some((changeableType) => changeableType === type)
+}
 
 /** Each setting with its parameter in the Proxmox API and its option in /etc/network/interfaces. */
 const settings = [
@@ -41,52 +43,70 @@ const settings = [
 /** The description of an interface that does not exist. */
 export const noInterface = '–'
 
-/** One line with all settings of an interface, to compare before and after. */
-export function describeInterface(found: HostInterface | undefined): string {
-  if (!found) return noInterface
-  const options = settings.flatMap(({ key, option }) => {
-    const value = found[key]
-    const text = Array.isArray(value) ? value.toSorted().join(' ') : value === true ? 'yes' : value || ''
-    return text === '' ? [] : [`${option} ${text}`]
-  })
-  return [found.type, ...options].join(', ')
+/** Writes all settings of an interface in one line, to compare before and after. */
+export function describeInterface(current: HostInterface | undefined): string {
+  if (!current) return noInterface
+
+  const parts: string[] = [current.type]
+  for (const { key, option } of settings) {
+    const text = formatValue(current[key])
+    if (text !== '') parts.push(`${option} ${text}`)
+  }
+  return parts.join(', ')
 }
 
-/** The interface as it is after the change. */
-export const withChange = (found: HostInterface | undefined, change: InterfaceChange): HostInterface => ({
-  ...{ active: false, autostart: true, ports: [], slaves: [], vlanAware: false },
-  ...found,
-  ...present(change),
-})
-
-export const hasChange = (found: HostInterface | undefined, change: InterfaceChange): boolean =>
-  describeInterface(found) === describeInterface(withChange(found, change))
-
-/**
- * The parameters with which the Proxmox API creates or updates the interface. An update keeps all settings that it does
- * not name, but removes the addresses unless it repeats them.
- */
-export function toApiParams(found: HostInterface | undefined, change: InterfaceChange) {
-  const wanted: Partial<HostInterface> = { ...present({ cidr: found?.cidr, cidr6: found?.cidr6 }), ...present(change) }
-  const params = settings.flatMap(({ key, parameter }) => {
-    const value = wanted[key]
-    return value === undefined ? [] : [[parameter, Array.isArray(value) ? value.join(' ') : value]]
-  })
-  return { type: change.type, ...Object.fromEntries(params), ...(found ? {} : { autostart: true }) }
+function formatValue(value: string[] | string | number | boolean | undefined): string {
+  if (Array.isArray(value)) return value.toSorted().join(' ')
+  if (value === true) return 'yes'
+  return value ? String(value) : ''
 }
 
-/** All interfaces that these addresses depend on, down to the network cards. */
+/** Computes the interface as it is after the change. */
+export function withChange(current: HostInterface | undefined, change: InterfaceChange): HostInterface {
+  const defaults = { active: false, autostart: true, ports: [], slaves: [], vlanAware: false }
+  return { ...defaults, ...current, ...present(change) }
+}
+
+export function hasChange(current: HostInterface | undefined, change: InterfaceChange): boolean {
+  return describeInterface(current) === describeInterface(withChange(current, change))
+}
+
+/** Builds the parameters with which the Proxmox API creates or updates the interface. */
+export function toApiParams(current: HostInterface | undefined, change: InterfaceChange) {
+  // An update keeps all settings that it does not name, but removes the addresses unless it repeats them.
+  const addresses = present({ cidr: current?.cidr, cidr6: current?.cidr6 })
+  const values: Partial<HostInterface> = { ...addresses, ...present(change) }
+
+  const params: { type: InterfaceChange['type'] } & Record<string, string | number | boolean> = { type: change.type }
+  for (const { key, parameter } of settings) {
+    const value = values[key]
+    if (value !== undefined) params[parameter] = Array.isArray(value) ? value.join(' ') : value
+  }
+  if (!current) params.autostart = true
+
+  return params
+}
+
+/** Finds all interfaces that these addresses depend on, down to the network cards. */
 export function interfacesCarrying(interfaces: readonly HostInterface[], addresses: readonly string[]): Set<string> {
-  const found = new Set<string>()
-  const add = (name: string | undefined): void => {
-    if (name === undefined || found.has(name)) return
-    found.add(name)
-    const one = interfaces.find(({ iface }) => iface === name)
-    const parent = one?.rawDevice ?? (name.includes('.') ? name.slice(0, name.lastIndexOf('.')) : undefined)
-    for (const below of [...(one?.ports ?? []), ...(one?.slaves ?? []), parent]) add(below)
+  const names = new Set<string>()
+
+  function addWithLowerInterfaces(name: string): void {
+    if (names.has(name)) return
+    names.add(name)
+
+    const entry = interfaces.find(({ iface }) => iface === name)
+    for (const port of entry?.ports ?? []) addWithLowerInterfaces(port)
+    for (const slave of entry?.slaves ?? []) addWithLowerInterfaces(slave)
+
+    // A VLAN names its parent either in a setting or in its own name, as in `eno1.50`.
+    if (entry?.rawDevice !== undefined) addWithLowerInterfaces(entry.rawDevice)
+    else if (name.includes('.')) addWithLowerInterfaces(name.slice(0, name.lastIndexOf('.')))
   }
+
   for (const { iface, cidr, cidr6 } of interfaces) {
-    if (addresses.some((address) => cidr?.startsWith(`${address}/`) || cidr6?.startsWith(`${address}/`))) add(iface)
+    const hasAddress = addresses.some((address) => cidr?.startsWith(`${address}/`) || cidr6?.startsWith(`${address}/`))
+    if (hasAddress) addWithLowerInterfaces(iface)
   }
-  return found
+  return names
 }
