@@ -13,15 +13,17 @@ import {
   refuseUnconfirmed,
 } from '../../src/cluster/access/granting.ts'
 import { findWantedAccess, smallestRole } from '../../src/cluster/access/least-access.ts'
+import { collectionOf } from '../../src/cluster/access/rights.ts'
 import { someNode } from '../../src/cluster/guests/ha-state.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
-import { quoteForShell } from '../../src/core/shell.ts'
+import { shellLine } from '../../src/core/shell.ts'
+import type { AccessRole } from '../../src/proxmox/port.ts'
 import accessChange from '../../workers/access/access-change.ts'
 
-/** The dialog of the web interface. */
+/** The names of the dialogs in the web interface. */
 const dialogs = { user: 'User Permission', group: 'Group Permission', token: 'API Token Permission' }
 
 /**
@@ -43,10 +45,10 @@ export default defineCommand({
     ours: arg.boolean().default(false),
   }),
   positionals: ['who'],
-  dependentArguments: (values) =>
-    values.may === undefined
-      ? { required: ['role'], hidden: [] }
-      : { required: [], hidden: values.role === undefined ? ['role'] : [] },
+  dependentArguments({ may, role }) {
+    if (may === undefined) return { required: ['role'], hidden: [] }
+    return { required: [], hidden: role === undefined ? ['role'] : [] }
+  },
   text: {
     en: {
       summary: 'Give a user, group or token a role on a path',
@@ -123,75 +125,89 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const { language } = asker
-    const [facts, own, resources, version] = await Promise.all([
+    const [facts, quorumTokens, resources, version] = await Promise.all([
       readAccess(proxmox, signal),
       services.ownTokens(cluster),
       proxmox.resources({ signal }),
       proxmox.version({ signal }),
     ])
+
     const subject = findSubject(args.who, facts)
     const { type, who } = subject
     const path = accessPath(args.path)
     refuseAbsent(path, { ...resources, storages: resources.storages.map(({ storage }) => storage) })
-    const wanted =
-      args.may === undefined ? undefined : findWantedAccess(args.may, path, services.catalogue, version.major)
-    const privileges = wanted?.privileges ?? []
-    const newRole = roleName(args.may)
-    const newRoleLine = `pveum role add ${newRole} --privs "${privileges.join(',')}"`
-    const smallest = wanted && args.role === undefined ? smallestRole(facts.roles, privileges) : undefined
-    if (wanted && args.role === undefined && !smallest) {
-      throw new Refused('access-no-role', { wanted: privileges.join(', '), line: newRoleLine, name: newRole })
-    }
-    const role = smallest?.role ?? findRole(args.role!, facts.roles)
-    const about = { who, role: role.name, path }
-    const change = { ...subject, path, roles: [role.name], propagate: args.propagate, remove: false }
+
+    const { may: activity, propagate, ours, everything } = args
+    const access =
+      activity === undefined ? undefined : findWantedAccess(activity, path, services.catalogue, version.major)
+    const choice =
+      access && args.role === undefined ? chooseSmallestRole(facts.roles, access.privileges, activity) : undefined
+    const role = choice?.role ?? findRole(args.role!, facts.roles)
+
+    const values = { who, role: role.name, path }
+    const change = { ...subject, path, roles: [role.name], propagate, remove: false }
     const line = `access grant ${who} role:${role.name} path:${path}`
-    refuseUnconfirmed(facts, change, { own: own.all, ours: args.ours, everything: args.everything, line })
-    if (isApplied(facts.acl, change)) return answer({ title: say('so', about), state: 'ok' })
-    const changes = difference(facts, change)
-    const { before, shadowed } = changes
-    const elsewhere = (wanted?.elsewhere ?? []).map((need) => {
-      const base = need.path.split('/{')[0] || '/'
-      const command = `access grant ${who} may:"${args.may}" path:${base}`
-      return say('elsewhere', { access: args.may, privileges: need.privileges.join(', '), path: base, line: command })
-    })
-    return run(accessChange.job({ ...change, ours: args.ours }), {
-      title: say('title', about),
+    refuseUnconfirmed(facts, change, { own: quorumTokens.all, ours, everything, line })
+    if (isApplied(facts.acl, change)) return answer({ title: say('so', values), state: 'ok' })
+
+    const effect = difference(facts, change)
+    const shows = [...changeFields(change, effect, language)]
+    if (choice)
+      shows.push({ name: say('smallest'), value: say('smallestText', { role: role.name, wanted: choice.wanted }) })
+
+    const warnings: string[] = []
+    if (isOurs(subject, quorumTokens.all, facts.groups)) warnings.push(say('ours'))
+    if (effect.shadowed.length > 0)
+      warnings.push(say('shadows', { roles: describeRoles(effect.shadowed, language), path }))
+    if (givesRights(role)) warnings.push(say('gives', values))
+    if (choice && choice.surplus.length > 0) {
+      warnings.push(say('surplus', { role: role.name, surplus: choice.surplus.join(', '), line: choice.addRoleLine }))
+    }
+    for (const need of access?.elsewhere ?? []) {
+      const otherPath = collectionOf(need.path)
+      const otherLine = `access grant ${who} may:"${activity}" path:${otherPath}`
+      const privileges = need.privileges.join(', ')
+      warnings.push(say('elsewhere', { access: activity, privileges, path: otherPath, line: otherLine }))
+    }
+    if (type === 'token') warnings.push(say('token', { user: who.split('!')[0]! }))
+    warnings.push(...tokenWarnings(quorumTokens.access, language))
+
+    let shellCommand = shellLine`pveum acl modify ${path} --${type}s ${who} --roles ${role.name}`
+    if (!propagate) shellCommand += ' --propagate 0'
+
+    return run(accessChange.job({ ...change, ours }), {
+      title: say('title', values),
       node: someNode(resources),
-      shows: [
-        ...changeFields(change, changes, language),
-        ...(smallest
-          ? [{ name: say('smallest'), value: say('smallestText', { role: role.name, wanted: privileges.join(', ') }) }]
-          : []),
-      ],
-      warnings: [
-        ...(isOurs(subject, own.all, facts.groups) ? [say('ours')] : []),
-        ...(shadowed.length > 0 ? [say('shadows', { roles: describeRoles(shadowed, language), path })] : []),
-        ...(givesRights(role) ? [say('gives', about)] : []),
-        ...(smallest && smallest.surplus.length > 0
-          ? [say('surplus', { role: role.name, surplus: smallest.surplus.join(', '), line: newRoleLine })]
-          : []),
-        ...elsewhere,
-        ...(type === 'token' ? [say('token', { user: who.split('!')[0]! })] : []),
-        ...tokenWarnings(own.access, language),
-      ],
+      shows,
+      warnings,
       explain: {
-        shell: [
-          `pveum acl modify ${quoteForShell(path)} --${type}s ${quoteForShell(who)} --roles ${quoteForShell(role.name)}${args.propagate ? '' : ' --propagate 0'}`,
-        ],
+        shell: [shellCommand],
         clicks: [
           `Datacenter → Permissions → Add → ${dialogs[type]}`,
-          say('clickFill', { ...about, propagate: args.propagate ? '✓' : '–' }),
+          say('clickFill', { ...values, propagate: propagate ? '✓' : '–' }),
         ],
       },
-      state: { before, privileges: role.privileges },
+      state: { before: effect.before, privileges: role.privileges },
     })
   },
 })
 
-/** `vm start` → `VmStart`. */
-const roleName = (access = '') =>
-  access
-    .split(/[^a-z]+/i)
-    .map((word) => word.charAt(0).toUpperCase() + word.slice(1))
-    .join('')
+/**
+ * Finds the smallest role with these privileges, and writes the shell command that creates a role with exactly them.
+ * @throws Refused `access-no-role` if no role has all of them
+ */
+function chooseSmallestRole(roles: AccessRole[], privileges: string[], activity = '') {
+  const wanted = privileges.join(', ')
+  const newRoleName = toPascalCase(activity)
+  const addRoleLine = `pveum role add ${newRoleName} --privs "${privileges.join(',')}"`
+
+  const smallest = smallestRole(roles, privileges)
+  if (!smallest) throw new Refused('access-no-role', { wanted, line: addRoleLine, name: newRoleName })
+  return { ...smallest, wanted, addRoleLine }
+}
+
+/** Turns `vm start` into `VmStart`. */
+function toPascalCase(text: string): string {
+  const words = text.split(/[^a-z]+/i)
+  return words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('')
+}

@@ -3,10 +3,13 @@ import { describeRoles } from '../../src/cluster/access/describe.ts'
 import { accessPath, findSubject, isOurs, readAccess, rolesOn } from '../../src/cluster/access/granting.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import type { Field } from '../../src/core/message.ts'
+import type { AclEntry } from '../../src/proxmox/port.ts'
 
 /** More rows are hard to read in a chat. */
-const most = 40
+const maxRowCount = 40
 
+/** Lists the entries of Proxmox's access control list (ACL). Given a person and a path, it also shows the roles that apply. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'admin',
@@ -59,31 +62,45 @@ export default defineCommand({
     { say: 'access list path:/nowhere', refuses: 'access-path' },
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { labels, say: shared } = services.words[asker.language]
-    const [facts, own] = await Promise.all([readAccess(proxmox, signal), services.ownTokens(cluster)])
+    const words = services.words[asker.language]
+    const [facts, quorumTokens] = await Promise.all([readAccess(proxmox, signal), services.ownTokens(cluster)])
+
     const subject = args.who === undefined ? undefined : findSubject(args.who, facts)
     const path = args.path === undefined ? undefined : accessPath(args.path)
-    const entries = facts.acl
-      .filter((entry) => subject === undefined || (entry.type === subject.type && entry.who === subject.who))
-      .filter((entry) => subject !== undefined || path === undefined || entry.path === path)
-      .sort((a, b) => a.path.localeCompare(b.path) || a.who.localeCompare(b.who))
-    const named = ({ type, who }: (typeof entries)[number]) =>
-      isOurs({ type, who }, own.all, facts.groups) ? say('ours', { who }) : who
-    const rows = entries
-      .slice(0, most)
-      .map((entry) => [entry.path, named(entry), entry.role, entry.propagate ? shared.yes : shared.no])
-    const held = subject && path !== undefined ? rolesOn(facts, subject, path) : undefined
-    const who = subject?.who
-    return answer({
-      title:
-        who === undefined ? say('title', { count: entries.length }) : say('titleOf', { who, count: entries.length }),
-      ...(rows.length > 0
-        ? { table: { columns: [say('path'), say('who'), labels.role, say('below')], rows } }
-        : { text: who === undefined ? say('none') : say('noneOf', { who }) }),
-      fields: [
-        ...(held ? [{ name: say('holds', { path }), value: describeRoles(held, asker.language) }] : []),
-        ...(entries.length > most ? [{ name: '…', value: say('more', { count: entries.length - most }) }] : []),
-      ],
+    const entries = selectEntries(facts.acl, subject, path)
+    const count = entries.length
+
+    const fields: Field[] = []
+    if (subject && path !== undefined) {
+      fields.push({ name: say('holds', { path }), value: describeRoles(rolesOn(facts, subject, path), asker.language) })
+    }
+    if (count > maxRowCount) fields.push({ name: '…', value: say('more', { count: count - maxRowCount }) })
+
+    const title = subject ? say('titleOf', { who: subject.who, count }) : say('title', { count })
+    if (count === 0) {
+      const text = subject ? say('noneOf', { who: subject.who }) : say('none')
+      return answer({ title, text, fields })
+    }
+
+    const columns = [say('path'), say('who'), words.labels.role, say('below')]
+    const rows = entries.slice(0, maxRowCount).map((entry) => {
+      const { type, who } = entry
+      const name = isOurs({ type, who }, quorumTokens.all, facts.groups) ? say('ours', { who }) : who
+      return [entry.path, name, entry.role, entry.propagate ? words.say.yes : words.say.no]
     })
+    return answer({ title, table: { columns, rows }, fields })
   },
 })
+
+/** The entries of a person are shown for all paths, because roles are inherited from the paths above. */
+function selectEntries(
+  acl: readonly AclEntry[],
+  subject: Pick<AclEntry, 'type' | 'who'> | undefined,
+  path: string | undefined,
+): AclEntry[] {
+  const entries = acl.toSorted((a, b) => a.path.localeCompare(b.path) || a.who.localeCompare(b.who))
+
+  if (subject) return entries.filter(({ type, who }) => type === subject.type && who === subject.who)
+  if (path !== undefined) return entries.filter((entry) => entry.path === path)
+  return entries
+}

@@ -80,41 +80,39 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const { language } = asker
-    const [facts, own, { nodes }] = await Promise.all([
+    const [facts, quorumTokens, { nodes }] = await Promise.all([
       readAccess(proxmox, signal),
       services.ownTokens(cluster),
       proxmox.resources({ signal }),
     ])
+
     const subject = findSubject(args.who, facts)
     const { type, who } = subject
     const path = accessPath(args.path)
-    const ownEntries = facts.acl.filter((entry) => entry.type === type && entry.who === who)
-    const wanted = args.role?.trim().toLowerCase()
-    const roles = ownEntries
-      .filter((entry) => entry.path === path && (wanted === undefined || entry.role.toLowerCase() === wanted))
-      .map(({ role }) => role)
-    if (roles.length === 0) {
-      const there = ownEntries.map((entry) => `${entry.role} (${entry.path})`).join(', ') || '-'
-      throw new Refused('access-not-there', { who, path, there })
-    }
+    const subjectEntries = facts.acl.filter((entry) => entry.type === type && entry.who === who)
+    const roles = selectRoles(subjectEntries, { who, path, typedRole: args.role })
+
     const change = { ...subject, path, roles, propagate: true, remove: true }
-    const line = `access revoke ${who} path:${path}${args.role === undefined ? '' : ` role:${args.role}`}`
-    refuseUnconfirmed(facts, change, { own: own.all, ours: args.ours, everything: false, line })
-    const changes = difference(facts, change)
-    const { before, after, loses } = changes
-    const others = after.filter(({ from, group }) => from !== path || group !== undefined)
+    let line = `access revoke ${who} path:${path}`
+    if (args.role !== undefined) line += ` role:${args.role}`
+    refuseUnconfirmed(facts, change, { own: quorumTokens.all, ours: args.ours, everything: false, line })
+
+    const effect = difference(facts, change)
+    const { before, after, loses } = effect
+    const inheritedRoles = after.filter(({ from, group }) => from !== path || group !== undefined)
+    const keepsAllPrivileges = loses.length === 0 && after.length > 0
+
+    const warnings: string[] = []
+    if (isOurs(subject, quorumTokens.all, facts.groups)) warnings.push(say('ours'))
+    if (inheritedRoles.length > 0) warnings.push(say('above', { roles: describeRoles(inheritedRoles, language) }))
+    if (keepsAllPrivileges) warnings.push(say('nothingLost', { who, roles: describeRoles(after, language) }))
+    warnings.push(...tokenWarnings(quorumTokens.access, language))
+
     return run(accessChange.job({ ...change, ours: args.ours }), {
       title: say('title', { who, roles: roles.join(', '), path }),
       node: someNode({ nodes }),
-      shows: changeFields(change, changes, language),
-      warnings: [
-        ...(isOurs(subject, own.all, facts.groups) ? [say('ours')] : []),
-        ...(others.length > 0 ? [say('above', { roles: describeRoles(others, language) })] : []),
-        ...(loses.length === 0 && after.length > 0
-          ? [say('nothingLost', { who, roles: describeRoles(after, language) })]
-          : []),
-        ...tokenWarnings(own.access, language),
-      ],
+      shows: changeFields(change, effect, language),
+      warnings,
       explain: {
         shell: [shellLine`pveum acl delete ${path} --${type}s ${who} --roles ${roles.join(',')}`],
         clicks: [...roles.map((role) => say('clickSelect', { path, who, role })), say('clickRemove')],
@@ -123,3 +121,20 @@ export default defineCommand({
     })
   },
 })
+
+/**
+ * Picks the roles to remove from somebody's ACL entries: the typed one, or else all on the path.
+ * @throws Refused `access-not-there`, which lists the entries that there are
+ */
+function selectRoles(
+  entries: readonly { path: string; role: string }[],
+  { who, path, typedRole }: { who: string; path: string; typedRole: string | undefined },
+): string[] {
+  const rolesOnPath = entries.filter((entry) => entry.path === path).map(({ role }) => role)
+  const roleName = typedRole?.trim().toLowerCase()
+  const roles = roleName === undefined ? rolesOnPath : rolesOnPath.filter((role) => role.toLowerCase() === roleName)
+  if (roles.length > 0) return roles
+
+  const existingEntries = entries.map((entry) => `${entry.role} (${entry.path})`).join(', ') || '-'
+  throw new Refused('access-not-there', { who, path, there: existingEntries })
+}

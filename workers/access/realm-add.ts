@@ -49,45 +49,52 @@ export default defineWorker({
     },
   },
   async run({ payload, job, access, step, secret, change, say }) {
-    const { realm, type, params, node, tries } = payload
+    const { realm, type, params, node, tries: testsConnection } = payload
     const client = accessClient(access, job.cluster)
     const server = String(params.server1 ?? '')
-    const bind = params.bind_dn
-    const isThere = async () => {
-      const found = (await client.accessRealms()).find((one) => one.realm === realm)
-      if (!found) return false
+    const bindAccount = params.bind_dn
+
+    async function isAdded(): Promise<boolean> {
+      const realms = await client.accessRealms()
+      const existingRealm = realms.find((candidate) => candidate.realm === realm)
+      if (!existingRealm) return false
+
       const options = await client.realmOptions(realm)
-      if (found.type === type && options.server1 === server) return true
-      throw new Refused('realm-other', { realm, type: found.type })
+      const isSameRealm = existingRealm.type === type && options.server1 === server
+      if (!isSameRealm) throw new Refused('realm-other', { realm, type: existingRealm.type })
+      return true
     }
-    // Not a step: it is checked again after a crash, so that nobody has to enter a password that is no longer needed.
-    const password =
-      bind === undefined || (await isThere())
-        ? undefined
-        : await secret('secret', { purpose: 'realm-password', label: say('password', { bind: String(bind), server }) })
-    await change('add', {
-      call: 'POST /access/domains',
-      id: realm,
-      isDone: isThere,
-      send: async () => {
-        const all = { realm, type, ...params, ...(password ? { password: password.reveal() } : {}) }
-        try {
-          await client.createRealm({ ...all, ...(tries ? { 'check-connection': true } : {}) }, { prefer: node })
-        } catch (error) {
-          const line = error instanceof Error ? error.message : String(error)
-          const code = tries ? directoryErrorCode(line) : undefined
-          if (code === undefined) throw error
-          throw new Refused(code, { realm, server, bind: String(bind ?? '-') }, { raw: line, cause: error })
-        }
-      },
-    })
+
+    // This is no step, so it is checked again after a crash and nobody has to enter a password that is no longer needed.
+    const needsPassword = bindAccount !== undefined && !(await isAdded())
+    const label = say('password', { bind: String(bindAccount), server })
+    const password = needsPassword ? await secret('secret', { purpose: 'realm-password', label }) : undefined
+
+    async function addRealm(): Promise<void> {
+      const request: Parameters<typeof client.createRealm>[0] = { realm, type, ...params }
+      if (password) request.password = password.reveal()
+      if (testsConnection) request['check-connection'] = true
+
+      try {
+        await client.createRealm(request, { prefer: node })
+      } catch (error) {
+        const message = error instanceof Error ? error.message : String(error)
+        const code = testsConnection ? directoryErrorCode(message) : undefined
+        if (code === undefined) throw error
+        throw new Refused(code, { realm, server, bind: String(bindAccount ?? '-') }, { raw: message, cause: error })
+      }
+    }
+
+    await change('add', { call: 'POST /access/domains', id: realm, isDone: isAdded, send: addRealm })
+
     return step('check', async () => {
-      if (!(await isThere())) throw new Refused('not-there-after', { what: realm })
-      return { values: { realm }, ...(tries ? {} : { warnings: [say('untried')] }) }
+      if (!(await isAdded())) throw new Refused('not-there-after', { what: realm })
+      if (testsConnection) return { values: { realm } }
+      return { values: { realm }, warnings: [say('untried')] }
     })
   },
   async leftovers({ payload, proxmox, say }) {
-    const isThere = (await proxmox.accessRealms()).some(({ realm }) => realm === payload.realm)
-    return isThere ? [say('left', { realm: payload.realm })] : []
+    const exists = (await proxmox.accessRealms()).some(({ realm }) => realm === payload.realm)
+    return exists ? [say('left', { realm: payload.realm })] : []
   },
 })

@@ -6,7 +6,13 @@ import { defineCommand, run } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { reads } from '../../../src/core/needs.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
+import { present } from '../../../src/proxmox/replies/parse.ts'
 import realmAdd from '../../../workers/access/realm-add.ts'
+
+const builtInRealms = ['pam', 'pve']
+
+/** The names of the dialogs in the web interface. */
+const dialogs = { ad: 'Active Directory Server', ldap: 'LDAP Server' }
 
 /**
  * Adds an Active Directory or LDAP server as a realm. Its accounts have no permissions until somebody gives them a
@@ -35,12 +41,11 @@ export default defineCommand({
     comment: arg.text().optional(),
   }),
   positionals: ['realm'],
-  dependentArguments: ({ type }) =>
-    type === 'ad'
-      ? { required: ['domain'], hidden: ['attribute'] }
-      : type === 'ldap'
-        ? { required: ['base', 'attribute'], hidden: ['domain'] }
-        : { required: [], hidden: [] },
+  dependentArguments({ type }) {
+    if (type === 'ad') return { required: ['domain'], hidden: ['attribute'] }
+    if (type === 'ldap') return { required: ['base', 'attribute'], hidden: ['domain'] }
+    return { required: [], hidden: [] }
+  },
   text: {
     en: {
       summary: 'Add an Active Directory or LDAP server as a realm',
@@ -139,18 +144,22 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const { realm, type, server } = args
-    if (!/^[a-z][\w.-]{1,31}$/i.test(realm) || ['pam', 'pve'].includes(realm)) {
-      throw new Refused('realm-name', { given: realm })
-    }
-    const [realms, own, { nodes }, version] = await Promise.all([
+    const isValidName = /^[a-z][\w.-]{1,31}$/i.test(realm) && !builtInRealms.includes(realm)
+    if (!isValidName) throw new Refused('realm-name', { given: realm })
+
+    const [realms, quorumTokens, { nodes }, version] = await Promise.all([
       proxmox.accessRealms({ signal }),
       services.ownTokens(cluster),
       proxmox.resources({ signal }),
       proxmox.version({ signal }),
     ])
-    const taken = realms.find((one) => one.realm === realm)
-    if (taken) throw new Refused('realm-taken', { realm, type: taken.type })
-    const params = given({
+    const existingRealm = realms.find((candidate) => candidate.realm === realm)
+    if (existingRealm) throw new Refused('realm-taken', { realm, type: existingRealm.type })
+
+    const isEncrypted = args.mode !== 'ldap'
+    const needsPassword = args.bind !== undefined
+    const canTestConnection = version.major >= 8
+    const params = present({
       server1: server,
       server2: args.server2,
       domain: args.domain,
@@ -159,38 +168,39 @@ export default defineCommand({
       bind_dn: args.bind,
       mode: args.mode,
       port: args.port,
-      verify: args.mode === 'ldap' ? undefined : args.verify,
+      verify: isEncrypted ? args.verify : undefined,
       filter: args.filter,
       default: args.default,
       comment: args.comment,
     })
-    const tries = version.major >= 8
+
+    const paramFields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))
+    const shows = [...paramFields]
+    if (needsPassword) shows.push({ name: say('password'), value: say('secret') })
+
+    const warnings: string[] = []
+    if (!isEncrypted) warnings.push(say('open'))
+    else if (!args.verify) warnings.push(say('unverified'))
+    if (!needsPassword) warnings.push(say('anonymous'))
+    warnings.push(say('rightless'))
+    if (!canTestConnection) warnings.push(say('untried'))
+    warnings.push(...tokenWarnings(quorumTokens.access, asker.language))
+
+    let shellCommand = `pveum realm add ${realm} --type ${type} ${shellOptions(params)}`
+    if (needsPassword) shellCommand += ' --password …'
+
+    const clicks = [
+      `Datacenter → Permissions → Realms → Add → ${dialogs[type]}`,
+      say('clickFill', { fields: paramFields.map(({ name, value }) => `${name} ${value}`).join(', ') }),
+    ]
+
     const node = someNode({ nodes })
-    const fields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))
-    return run(realmAdd.job({ realm, type, params, node, tries }), {
+    return run(realmAdd.job({ realm, type, params, node, tries: canTestConnection }), {
       title: say('title', { realm, type, server }),
       node,
-      shows: [...fields, ...(args.bind === undefined ? [] : [{ name: say('password'), value: say('secret') }])],
-      warnings: [
-        ...(args.mode === 'ldap' ? [say('open')] : args.verify ? [] : [say('unverified')]),
-        ...(args.bind === undefined ? [say('anonymous')] : []),
-        say('rightless'),
-        ...(tries ? [] : [say('untried')]),
-        ...tokenWarnings(own.access, asker.language),
-      ],
-      explain: {
-        shell: [
-          `pveum realm add ${realm} --type ${type} ${shellOptions(params)}${args.bind === undefined ? '' : ' --password …'}`,
-        ],
-        clicks: [
-          `Datacenter → Permissions → Realms → Add → ${type === 'ad' ? 'Active Directory Server' : 'LDAP Server'}`,
-          say('clickFill', { fields: fields.map(({ name, value }) => `${name} ${value}`).join(', ') }),
-        ],
-      },
-      state: null,
+      shows,
+      warnings,
+      explain: { shell: [shellCommand], clicks },
     })
   },
 })
-
-const given = <T>(all: Record<string, T | undefined>): Record<string, T> =>
-  Object.fromEntries(Object.entries(all).filter((entry): entry is [string, T] => entry[1] !== undefined))

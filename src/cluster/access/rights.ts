@@ -1,17 +1,17 @@
 import type { AccessRole, AclEntry, Proxmox } from '../../proxmox/port.ts'
 
-/** The permissions of one token, as JSON. */
+/** The permissions of one API token, in a form that can be stored as JSON. */
 export interface TokenRights {
   /** Such as `user@realm!name`. */
   token: string
-  /** Path → privilege → whether it also applies below the path. */
+  /** For each path and privilege, whether it also applies below the path. */
   permissions: Record<string, Record<string, boolean>>
-  /** Absent if the token may not read them. */
+  /** The ACL and the roles are left out if the token may not read them. */
   acl?: AclEntry[]
   roles?: AccessRole[]
 }
 
-/** A token whose permissions could not be read. `unauthorized`: Proxmox refused the token. */
+/** A token whose permissions could not be read, because Proxmox refused it or did not answer. */
 export interface TokenTrouble {
   token: string
   trouble: 'unauthorized' | 'unreachable'
@@ -20,53 +20,70 @@ export interface TokenTrouble {
 
 export type TokenLook = TokenRights | TokenTrouble
 
-/** Reads the permissions of a token. Never rejects. `codeOf` returns the code of an error. */
+/** Reads the permissions of a token. A failure is returned, never thrown. */
 export async function lookAtRights(
   proxmox: Proxmox,
-  codeOf: (error: unknown) => string | undefined,
+  getErrorCode: (error: unknown) => string | undefined,
   signal?: AbortSignal,
 ): Promise<TokenLook> {
   const { user, tokenid } = proxmox.identity
   const token = tokenid === undefined ? user : `${user}!${tokenid}`
   const options = signal ? { signal } : {}
+
   try {
     const permissions = await proxmox.permissions(options)
     const [acl, roles] = await Promise.all([
       proxmox.accessList(options).catch(() => []),
       proxmox.accessRoles(options).catch(() => undefined),
     ])
-    return { token, permissions, ...(acl.length > 0 ? { acl } : {}), ...(roles ? { roles } : {}) }
+
+    const rights: TokenRights = { token, permissions }
+    if (acl.length > 0) rights.acl = acl
+    if (roles) rights.roles = roles
+    return rights
   } catch (error) {
-    const trouble = codeOf(error) === 'unauthorized' ? 'unauthorized' : 'unreachable'
+    const trouble = getErrorCode(error) === 'unauthorized' ? 'unauthorized' : 'unreachable'
     return { token, trouble, raw: error instanceof Error ? error.message : String(error) }
   }
 }
 
-/** `/vms/{vmid}` → `/vms`: the path whose permissions apply to all guests. */
+/** Cuts the placeholder off a path. `/vms/{vmid}` becomes `/vms`, whose permissions apply to all guests. */
 export const collectionOf = (path: string): string => path.replace(/\/\{.*$/, '') || '/'
 
 /** `GET /access/permissions` always reports these paths. If one is missing, the token has no permissions on it. */
-const alwaysReported = new Set(['/', '/access', '/access/groups', '/nodes', '/pool', '/sdn', '/storage', '/vms'])
+const alwaysReportedPaths = new Set(['/', '/access', '/access/groups', '/nodes', '/pool', '/sdn', '/storage', '/vms'])
+
+type Permissions = TokenRights['permissions']
 
 export type Held = 'everywhere' | 'nowhere' | { only: string[] }
 
-/** Whether a token has a privilege on all objects of a path, on some (`only`), or on none. */
-export function held(permissions: TokenRights['permissions'], path: string, privilege: string): Held {
-  const root = collectionOf(path)
-  if (reaches(permissions, root, privilege, root !== path)) return 'everywhere'
-  if (root === path) return 'nowhere'
-  const only = Object.keys(permissions).filter(
-    (reported) => reported.startsWith(`${root}/`) && permissions[reported]?.[privilege] !== undefined,
-  )
-  return only.length > 0 ? { only: only.sort() } : 'nowhere'
+/** Tells whether a token has a privilege on all objects of a path such as `/vms/{vmid}`, on only some, or on none. */
+export function held(permissions: Permissions, path: string, privilege: string): Held {
+  const collection = collectionOf(path)
+  const hasPlaceholder = collection !== path
+  if (!hasPlaceholder) return hasPrivilegeOn(permissions, path, privilege) ? 'everywhere' : 'nowhere'
+
+  if (hasPrivilegeBelow(permissions, collection, privilege)) return 'everywhere'
+
+  const objectPaths = Object.keys(permissions).filter((reportedPath) => reportedPath.startsWith(`${collection}/`))
+  const grantedPaths = objectPaths.filter((objectPath) => permissions[objectPath]?.[privilege] !== undefined)
+  return grantedPaths.length > 0 ? { only: grantedPaths.sort() } : 'nowhere'
 }
 
-/** A path without own permissions inherits those of the nearest parent. */
-function reaches(permissions: TokenRights['permissions'], path: string, privilege: string, below: boolean): boolean {
-  const reported = permissions[path]
-  if (reported) return below ? reported[privilege] === true : reported[privilege] !== undefined
-  if (alwaysReported.has(path)) return false
-  return reaches(permissions, path.slice(0, path.lastIndexOf('/')) || '/', privilege, true)
+function hasPrivilegeOn(permissions: Permissions, path: string, privilege: string): boolean {
+  const privileges = permissions[path]
+  if (privileges) return privileges[privilege] !== undefined
+  return hasPrivilegeBelow(permissions, path, privilege)
+}
+
+/** A path without own permissions inherits those of the nearest parent, as far as they propagate. */
+function hasPrivilegeBelow(permissions: Permissions, path: string, privilege: string): boolean {
+  const privileges = permissions[path]
+  if (privileges) return privileges[privilege] === true
+  if (alwaysReportedPaths.has(path)) return false
+
+  const parentPath = path.slice(0, path.lastIndexOf('/')) || '/'
+  return hasPrivilegeBelow(permissions, parentPath, privilege)
 }
 
 /**

@@ -17,47 +17,66 @@ export interface CephProblem {
 const criticalCodes = ['PG_AVAILABILITY', 'POOL_FULL']
 /** These decide whether a node or an OSD may stop, so a mute hides them neither from cards nor from incidents. */
 const unmutableCodes = ['MON_DOWN', 'MGR_DOWN', 'OSD_DOWN', 'OSD_FULL', 'PG_AVAILABILITY', 'PG_DEGRADED']
-const mostNames = 8
+const maxNameCount = 8
 
 /** The health checks that count for cards and incidents: those that nobody has muted, and those too serious for a mute. */
 export const listCountedChecks = ({ checks }: CephStatus): CephCheck[] =>
   checks.filter(({ code, isMuted }) => !isMuted || unmutableCodes.includes(code))
 
-/** What is wrong with Ceph in words, the critical problems first. */
+/** Puts what is wrong with Ceph into words, the critical problems first. */
 export function listProblems(reading: CephReading, language: Language): CephProblem[] {
   const texts = statusTexts[language]
   if (reading.state === 'silent') return [{ code: 'NO_QUORUM', severity: 'critical', ...texts.silent }]
   if (reading.state === 'unreadable') return [{ code: 'UNKNOWN', severity: 'warning', ...texts.unreadable }]
   if (reading.state !== 'running') return []
-  const { upOsdCount, osdCount } = reading.status
-  const checks = listCountedChecks(reading.status)
-  const problems = checks.map((check) => describeCheck(check, language))
-  const addUnlessListed = (problem: CephProblem): void => {
-    if (!problems.some(({ code }) => code === problem.code)) problems.push(problem)
+
+  const problems = listCountedChecks(reading.status).map((check) => describeCheck(check, language))
+  for (const inferred of inferProblems(reading.status, language)) {
+    const isReported = problems.some(({ code }) => code === inferred.code)
+    if (!isReported) problems.push(inferred)
   }
-  // Ceph says HEALTH_OK for an OSD that is down and out, and during the first minute of missing copies.
-  if (upOsdCount < osdCount && !checks.some(({ code }) => code === 'OSD_DOWN')) {
-    const cause = fill(texts.downAndOut.cause, { up: upOsdCount, count: osdCount })
-    problems.push({ code: 'OSD_DOWN', severity: 'warning', cause, next: texts.downAndOut.next })
+
+  const criticalProblems = problems.filter(({ severity }) => severity === 'critical')
+  const warnings = problems.filter(({ severity }) => severity === 'warning')
+  return [...criticalProblems, ...warnings]
+}
+
+/**
+ * Finds problems from the state of the daemons and the data. Ceph's own checks say HEALTH_OK for an OSD that is down and out,
+ * and during the first minute of missing copies.
+ */
+function inferProblems(status: CephStatus, language: Language): CephProblem[] {
+  const texts = checkTexts[language]
+  const problems: CephProblem[] = []
+
+  if (status.upOsdCount < status.osdCount) {
+    const { downAndOut } = statusTexts[language]
+    const cause = fill(downAndOut.cause, { up: status.upOsdCount, count: status.osdCount })
+    problems.push({ code: 'OSD_DOWN', severity: 'warning', cause, next: downAndOut.next })
   }
-  const redundancy = redundancyOf(reading.status)
-  const { PG_DEGRADED, PG_AVAILABILITY, MGR_DOWN } = checkTexts[language]
-  if (redundancy === 'degraded') addUnlessListed({ code: 'PG_DEGRADED', severity: 'warning', ...PG_DEGRADED })
-  if (redundancy === 'unavailable')
-    addUnlessListed({ code: 'PG_AVAILABILITY', severity: 'critical', ...PG_AVAILABILITY })
-  if (!reading.status.hasActiveManager) addUnlessListed({ code: 'MGR_DOWN', severity: 'warning', ...MGR_DOWN })
-  return problems.sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'))
+
+  const redundancy = redundancyOf(status)
+  if (redundancy === 'degraded') {
+    problems.push({ code: 'PG_DEGRADED', severity: 'warning', ...texts.PG_DEGRADED })
+  } else if (redundancy === 'unavailable') {
+    problems.push({ code: 'PG_AVAILABILITY', severity: 'critical', ...texts.PG_AVAILABILITY })
+  }
+
+  if (!status.hasActiveManager) problems.push({ code: 'MGR_DOWN', severity: 'warning', ...texts.MGR_DOWN })
+  return problems
 }
 
 function describeCheck(check: CephCheck, language: Language): CephProblem {
-  const texts = checkTexts[language]
   const { code, message } = check
-  const { cause, next } = texts[code as keyof typeof texts] ?? texts.other
-  const names = joinNames(namesIn(check)) || statusTexts[language].unnamed
+  const texts = checkTexts[language]
+  const text = texts[code as keyof typeof texts] ?? texts.other
+
+  const names = joinNames(extractNames(check)) || statusTexts[language].unnamed
+  let cause = fill(text.cause, { names, summary: message })
+  if (check.isMuted) cause += ` ${statusTexts[language].mutedButShown}`
+
   const isCritical = check.severity === 'HEALTH_ERR' || criticalCodes.includes(code) || isPaused(check)
-  const sentences = [fill(cause, { names, summary: message })]
-  if (check.isMuted) sentences.push(statusTexts[language].mutedButShown)
-  return { code, severity: isCritical ? 'critical' : 'warning', cause: sentences.join(' '), next }
+  return { code, severity: isCritical ? 'critical' : 'warning', cause, next: text.next }
 }
 
 /** The flag `pause` stops all reads and writes. */
@@ -66,16 +85,19 @@ export const isPaused = ({ code, message }: CephCheck): boolean => code === 'OSD
 /** Ceph names daemons, hosts, pools and flags only in its texts. */
 const namePatterns = [/\b((?:osd|mon)\.[\w-]+)/g, /^(?:host|Pool) (\S+)/g, /pool '([^']+)'/g, /^(\S+) flag\(s\) set/g]
 
-function namesIn({ message, details }: CephCheck): string[] {
-  const matches = [message, ...details].flatMap((line) =>
-    namePatterns.flatMap((pattern) => [...line.matchAll(pattern)]),
-  )
-  return [...new Set(matches.map((match) => match[1]!))]
+function extractNames({ message, details }: CephCheck): string[] {
+  const names = new Set<string>()
+  for (const line of [message, ...details]) {
+    for (const pattern of namePatterns) {
+      for (const match of line.matchAll(pattern)) names.add(match[1]!)
+    }
+  }
+  return [...names]
 }
 
 export function joinNames(names: readonly string[]): string {
-  const shown = names.slice(0, mostNames).join(', ')
-  return names.length > mostNames ? `${shown} (+${names.length - mostNames})` : shown
+  const shown = names.slice(0, maxNameCount).join(', ')
+  return names.length > maxNameCount ? `${shown} (+${names.length - maxNameCount})` : shown
 }
 
 /** The state of a card that shows these problems. */
@@ -84,16 +106,22 @@ export function stateOfProblems(problems: readonly CephProblem[]): 'ok' | 'warni
   return problems.some(({ severity }) => severity === 'critical') ? 'failed' : 'warning'
 }
 
-/** Ceph in one line of the card of `status`; none for a cluster without Ceph. */
+/** Describes Ceph in one line for the command `status`. A cluster without Ceph gets no line. */
 export function summarizeCeph(reading: CephReading, language: Language): (Field & { state: State })[] {
   if (reading.state === 'absent') return []
+
+  const texts = statusTexts[language]
   const problems = listProblems(reading, language)
   const state = stateOfProblems(problems)
-  const { health, osdsUp } = statusTexts[language]
-  const parts = [health[state]]
-  if (reading.state === 'running')
-    parts.push(fill(osdsUp, { up: reading.status.upOsdCount, count: reading.status.osdCount }))
-  const worst = problems.find(({ severity, code }) => severity === 'critical' || code === 'PG_DEGRADED') ?? problems[0]
-  if (worst) parts.push(`${worst.cause} \`ceph status\``)
+
+  const parts = [texts.health[state]]
+  if (reading.state === 'running') {
+    parts.push(fill(texts.osdsUp, { up: reading.status.upOsdCount, count: reading.status.osdCount }))
+  }
+
+  const seriousProblem = problems.find(({ severity, code }) => severity === 'critical' || code === 'PG_DEGRADED')
+  const mainProblem = seriousProblem ?? problems[0]
+  if (mainProblem) parts.push(`${mainProblem.cause} \`ceph status\``)
+
   return [{ name: 'Ceph', value: parts.join(' · '), state }]
 }
