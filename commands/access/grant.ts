@@ -151,7 +151,7 @@ export default defineCommand({
     if (isApplied(facts.acl, change)) return answer({ title: say('so', values), state: 'ok' })
 
     const effect = difference(facts, change)
-    const shows = [...changeFields(change, effect, language)]
+    const shows = changeFields(change, effect, language)
     if (choice)
       shows.push({ name: say('smallest'), value: say('smallestText', { role: role.name, wanted: choice.wanted }) })
 
@@ -196,7 +196,7 @@ export default defineCommand({
  * Finds the smallest role with these privileges, and writes the shell command that creates a role with exactly them.
  * @throws Refused `access-no-role` if no role has all of them
  */
-function chooseSmallestRole(roles: AccessRole[], privileges: string[], activity = '') {
+function chooseSmallestRole(roles: readonly AccessRole[], privileges: string[], activity = '') {
   const wanted = privileges.join(', ')
   const newRoleName = toPascalCase(activity)
   const addRoleLine = `pveum role add ${newRoleName} --privs "${privileges.join(',')}"`

@@ -59,23 +59,30 @@ export default defineCommand({
       proxmox.joinInfo(undefined, { signal }),
       proxmox.qdevice({ signal }).catch(() => ({})),
     ])
-    const others = services.hosts.filter(({ name }) => !join?.members.some((member) => member.name === name))
-    const none = services.hosts.length === 0 ? say('unknown') : shared.none
-    const outside = { name: say('hosts'), value: others.map(({ name }) => name).join(', ') || none }
+
+    const unjoinedHosts = services.hosts.filter(({ name }) => !join?.members.some((member) => member.name === name))
+    const noHostsText = services.hosts.length === 0 ? say('unknown') : shared.none
+    const hostsField = { name: say('hosts'), value: unjoinedHosts.map(({ name }) => name).join(', ') || noHostsText }
+
     if (!cluster || !join) {
       const node = members[0]?.name ?? proxmox.cluster
-      return answer({ title: say('lone', { node }), text: say('loneText', { node }), fields: [outside] })
+      return answer({ title: say('lone', { node }), text: say('loneText', { node }), fields: [hostsField] })
     }
-    const member = join.members.find(({ name }) => name === join.preferred)
+
     const rows = join.members.map(({ name, nodeid, votes, links, linkNumbers }) => {
-      const online = members.find((one) => one.name === name)?.online
-      const state = online === undefined ? 'unknown' : online ? 'online' : 'offline'
-      const numbered = links.map((address, index) => `link${linkNumbers[index]}: ${address}`)
-      return [name, String(nodeid), nodeStates[state], String(votes), numbered.join(', ')]
+      const status = members.find((candidate) => candidate.name === name)
+      const knownState = status?.online ? nodeStates.online : nodeStates.offline
+      const namedLinks = links.map((address, index) => `link${linkNumbers[index]}: ${address}`)
+      return [name, String(nodeid), status ? knownState : nodeStates.unknown, String(votes), namedLinks.join(', ')]
     })
+
     const qdevice = qdeviceOf(device, members.length)
-    if (qdevice)
-      rows.push(['QDevice', '', nodeStates[qdevice.isConnected ? 'online' : 'offline'], String(qdevice.votes), ''])
+    if (qdevice) {
+      const state = qdevice.isConnected ? nodeStates.online : nodeStates.offline
+      rows.push(['QDevice', '', state, String(qdevice.votes), ''])
+    }
+
+    const member = join.members.find(({ name }) => name === join.preferred)
     return answer({
       title: say(cluster.quorate ? 'title' : 'noQuorum', { name: cluster.name }),
       state: cluster.quorate ? 'info' : 'failed',
@@ -84,7 +91,7 @@ export default defineCommand({
         { name: say('joinAt'), value: member?.address ?? shared.unknown },
         { name: say('fingerprint', { node: join.preferred }), value: member?.fingerprint ?? shared.unknown },
         { name: say('version'), value: String(join.version) },
-        outside,
+        hostsField,
       ],
       table: { columns: [labels.node, 'ID', labels.status, say('votes'), say('links')], rows },
     })

@@ -84,12 +84,18 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, say, signal }) {
     const { unplugged, replication } = args
-    const node = spellNodeName((await proxmox.clusterStatus({ signal, avoid: [args.node] })).members, args.node)
+    const { members } = await proxmox.clusterStatus({ signal, avoid: [args.node] })
+    const node = spellNodeName(members, args.node)
     if (!unplugged) throw new Refused('not-unplugged', { node })
-    const { cluster, witnesses, votes, storages, replicationJobs } = await checkRemoval(proxmox, node, {
-      signal,
-      replication,
-    })
+
+    const removal = await checkRemoval(proxmox, node, { signal, replication })
+    const { cluster, witnesses, votes, storages, replicationJobs } = removal
+
+    const warnings = [say('forGood', { node })]
+    if (replicationJobs.length > 0) warnings.push(say('replication', { jobs: replicationJobs.join(', ') }))
+    if (votes === 2) warnings.push(say('two'))
+    if (storages.length > 0) warnings.push(say('storages', { node, storages: storages.join(', ') }))
+
     return run(clusterRemove.job({ node, replication }), {
       title: say('title', { node, cluster }),
       node: witnesses[0],
@@ -97,12 +103,7 @@ export default defineCommand({
         { name: say('seen'), value: witnesses.join(', ') },
         { name: say('votes'), value: String(votes) },
       ],
-      warnings: [
-        say('forGood', { node }),
-        ...(replicationJobs.length > 0 ? [say('replication', { jobs: replicationJobs.join(', ') })] : []),
-        ...(votes === 2 ? [say('two')] : []),
-        ...(storages.length > 0 ? [say('storages', { node, storages: storages.join(', ') })] : []),
-      ],
+      warnings,
       explain: {
         shell: [
           ...replicationJobs.map((id) => `pvesr delete ${id} --force`),

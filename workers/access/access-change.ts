@@ -33,6 +33,7 @@ export default defineWorker({
   async run({ payload, job, access, step, change, say }) {
     const { type, who, path, roles, propagate, remove } = payload
     const client = accessClient(access, job.cluster)
+
     await step('look', async () => {
       const own = access.own(job.cluster)
       const ours = isOurs(payload, own, await client.accessGroups())
@@ -40,27 +41,25 @@ export default defineWorker({
       const line = `access ${remove ? 'revoke' : 'grant'} ${who} path:${path} role:${roles[0]}`
       if (ours && !payload.ours) throw new Refused('access-ours', { who, own: own.join(', '), line })
     })
+
+    const entry = { path, [`${type}s`]: who, roles: roles.join(',') }
     await change('change', {
       call: 'PUT /access/acl',
       id: `${path} ${who}`,
       isDone: async () => isApplied(await client.accessList(), payload),
-      send: () =>
-        client.updateAccess({
-          path,
-          [`${type}s`]: who,
-          roles: roles.join(','),
-          ...(remove ? { delete: true } : { propagate }),
-        }),
+      send: () => client.updateAccess(remove ? { ...entry, delete: true } : { ...entry, propagate }),
     })
+
     return step('check', async () => {
       const [acl, groups, all] = await Promise.all([client.accessList(), client.accessGroups(), client.accessRoles()])
       if (!isApplied(acl, payload)) {
         throw new Refused('not-there-after', { what: `${who} ${path}: ${roles.join(', ')}` })
       }
-      const held = rolesOn({ acl, groups }, payload, path)
-      const privileges = [...privilegesOf(held, all)].sort().join(', ')
+
+      const heldRoles = rolesOn({ acl, groups }, payload, path)
+      const privileges = [...privilegesOf(heldRoles, all)].sort().join(', ')
       return {
-        values: { who, path, roles: describeRoles(held, job.language, path) },
+        values: { who, path, roles: describeRoles(heldRoles, job.language, path) },
         fields: privileges === '' ? [] : [{ name: say('privileges'), value: privileges }],
       }
     })

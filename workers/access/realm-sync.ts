@@ -13,7 +13,7 @@ import type { Field } from '../../src/core/message.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Longer lists are shortened. */
-const mostNames = 20
+const maxNameCount = 20
 
 /**
  * Tests a realm sync and lists the changes. With `seen` it then synchronizes, but only if the changes are still the
@@ -110,28 +110,31 @@ export default defineWorker({
     const client = accessClient(access, job.cluster)
     const more = syncArgs(payload)
     const version = await client.version()
+
     const test = await runTask('test')
     const changes = await step('judge', async () => {
       const found = changesIn((await proxmox.taskLog(test, { start: 0, limit: 0 })).lines)
       await refuseOwnAccount(found)
       if (seen !== undefined && seen !== changesId(found)) {
-        throw new Refused('realm-changed', { realm, more, ...countsOf(found) })
+        throw new Refused('realm-changed', { realm, more, ...countChanges(found) })
       }
       return found
     })
+
     const warnings = enable || changes.adds.length === 0 ? [] : [say('disabled')]
     if (seen === undefined) {
       const line = `access realm sync ${realm}${more} seen:${changesId(changes)}`
-      const values = { realm, what: say('would', countsOf(changes)) }
-      return { values, fields: [...fieldsOf(changes), { name: say('next'), value: line }], warnings }
+      const values = { realm, what: say('would', countChanges(changes)) }
+      return { values, fields: [...listChanges(changes), { name: say('next'), value: line }], warnings }
     }
+
     await runTask('sync')
     return step('check', async () => {
       const [users, groups] = await Promise.all([client.users(), client.accessGroups()])
       const existing = [...users.map(({ id }) => `user ${id}`), ...groups.map(({ group }) => `group ${group}`)]
-      const missing = changes.adds.find((one) => !existing.includes(one))
+      const missing = changes.adds.find((account) => !existing.includes(account))
       if (missing !== undefined) throw new Refused('realm-not-there', { who: missing })
-      return { values: { realm, what: say('did', countsOf(changes)) }, fields: fieldsOf(changes), warnings }
+      return { values: { realm, what: say('did', countChanges(changes)) }, fields: listChanges(changes), warnings }
     })
 
     /** Starts the Proxmox task for a dry run or the sync itself, and waits for it. */
@@ -154,28 +157,30 @@ export default defineWorker({
     async function refuseOwnAccount({ removes, purges }: RealmChanges): Promise<void> {
       const groups = await client.accessGroups()
       const own = access.own(job.cluster)
-      const lost = [...removes, ...purges].map((one) => one.split(' ')[1]!)
+      const lost = [...removes, ...purges].map((account) => account.split(' ')[1]!)
       const who = lost.find((name) => isOurs({ type: name.includes('@') ? 'user' : 'group', who: name }, own, groups))
       if (who !== undefined) throw new Refused('realm-ours', { realm, who })
     }
 
-    function fieldsOf({ adds, removes, purges, overwrites }: RealmChanges): Field[] {
-      const listed = (names: readonly string[]) => {
-        const first = names.slice(0, mostNames).join(', ')
-        if (names.length > mostNames) return say('more', { names: first, count: names.length - mostNames })
+    function listChanges({ adds, removes, purges, overwrites }: RealmChanges): Field[] {
+      const joinNames = (names: readonly string[]) => {
+        const first = names.slice(0, maxNameCount).join(', ')
+        if (names.length > maxNameCount) return say('more', { names: first, count: names.length - maxNameCount })
         return first || words.say.none
       }
-      return [
-        { name: say('comes'), value: listed(adds) },
-        { name: say('goes'), value: listed(removes) },
-        ...(purges.length > 0 ? [{ name: say('rights'), value: listed(purges) }] : []),
-        ...(overwrites.length > 0 ? [{ name: say('overwritten'), value: listed(overwrites) }] : []),
+
+      const fields = [
+        { name: say('comes'), value: joinNames(adds) },
+        { name: say('goes'), value: joinNames(removes) },
       ]
+      if (purges.length > 0) fields.push({ name: say('rights'), value: joinNames(purges) })
+      if (overwrites.length > 0) fields.push({ name: say('overwritten'), value: joinNames(overwrites) })
+      return fields
     }
   },
 })
 
-const countsOf = ({ adds, removes, keeps }: RealmChanges) => ({ adds: adds.length, removes: removes.length, keeps })
+const countChanges = ({ adds, removes, keeps }: RealmChanges) => ({ adds: adds.length, removes: removes.length, keeps })
 
 /** The error of the directory server, if it was the cause. */
 async function explainFailure(error: unknown, client: AccessClient, realm: string): Promise<unknown> {

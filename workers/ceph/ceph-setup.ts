@@ -104,13 +104,18 @@ export default defineWorker({
     const { storage, disks } = layout
 
     await installCeph(context, layout.installNodes, installOptions, setupCommand(request))
+
     // A new Ceph is unhealthy until it has its OSDs.
     if (layout.monitorNodes.length > 0) await context.expectChanges([{ kinds: setupEvents }], { forMs: setupTakesMs })
     if (layout.needsInit) await initCeph(context, layout)
-    for (const [i, node] of layout.monitorNodes.entries()) await createMonitor(context, node, i + 1)
-    for (const [i, node] of layout.managerNodes.entries()) await createManager(context, node, i + 1)
-    for (const [i, disk] of disks.filter(({ hasData }) => hasData).entries()) await wipeDisk(context, disk, i + 1)
-    for (const [i, disk] of disks.entries()) await createOsd(context, 'osd', disk, i + 1)
+
+    for (const [index, node] of layout.monitorNodes.entries()) await createMonitor(context, node, index + 1)
+    for (const [index, node] of layout.managerNodes.entries()) await createManager(context, node, index + 1)
+
+    const disksWithData = disks.filter(({ hasData }) => hasData)
+    for (const [index, disk] of disksWithData.entries()) await wipeDisk(context, disk, index + 1)
+    for (const [index, disk] of disks.entries()) await createOsd(context, 'osd', disk, index + 1)
+
     if (layout.storageStep === 'create-pool') await createPool(context, layout)
     if (layout.storageStep === 'add-storage') await addStorage(context, layout)
 
@@ -118,6 +123,7 @@ export default defineWorker({
       const { fields, warnings } = await checkEveryNode(storage, context)
       const status = await waitFor(context, startsWithinMs, () => readStatus(proxmox, layout.firstNode))
       if (!status) throw new Refused('ceph-not-answering')
+
       const checks = listCountedChecks(status).map(({ message }) => message)
       if (checks.length > 0) warnings.push(say('reports', { checks: checks.join('; ') }))
       return { values: { storage, upCount: status.upOsdCount, osdCount: status.osdCount }, fields, warnings }
@@ -147,5 +153,7 @@ export default defineWorker({
 
 function isConfirmed(disk: ChosenDisk, confirmed: ChosenDisk[] | 'any-empty'): boolean {
   if (confirmed === 'any-empty') return !disk.hasData
-  return confirmed.some((one) => isSameDisk(one, disk) && (one.hasData || !disk.hasData))
+
+  // A disk that was confirmed as empty must not be wiped if it has data by now.
+  return confirmed.some((confirmedDisk) => isSameDisk(confirmedDisk, disk) && (confirmedDisk.hasData || !disk.hasData))
 }

@@ -44,30 +44,37 @@ export default defineWorker({
     },
   },
   async run({ payload, proxmox, change, step, until, say, expectChanges }) {
-    const isIn = async (...states: string[]) => {
-      const { state, mode } = await fencing(proxmox)
+    const isArming = payload.to === 'armed'
+    const finalStates = isArming ? ['armed', 'standby'] : ['disarmed']
+    const acceptedStates = isArming ? finalStates : ['disarmed', 'disarming']
+
+    async function isInState(states: readonly string[]): Promise<boolean> {
+      const { state, mode } = await readFencing(proxmox)
       return states.includes(state) && (payload.to === 'armed' || mode === payload.mode)
     }
-    const wanted = payload.to === 'armed' ? ['armed', 'standby'] : ['disarmed']
+
     // HA stays disarmed on purpose after this job, until somebody arms it.
     await expectChanges([{ kinds: ['ha.disarmed', 'ha.armed'], remains: true }], { forMs: doneWithinMs })
     await change('ask', {
-      call: `POST /cluster/ha/status/${payload.to === 'armed' ? 'arm-ha' : 'disarm-ha'}`,
-      isDone: () => isIn(...wanted, ...(payload.to === 'armed' ? [] : ['disarming'])),
+      call: `POST /cluster/ha/status/${isArming ? 'arm-ha' : 'disarm-ha'}`,
+      isDone: () => isInState(acceptedStates),
       send: () => (payload.to === 'armed' ? proxmox.armHa() : proxmox.disarmHa(payload.mode)),
       showsWithinMs,
     })
+
     return step('done', async () => {
-      const isDone = async () => ((await isIn(...wanted).catch(() => false)) ? true : undefined)
-      if (await until(isDone, { everyMs: 1000, withinMs: doneWithinMs })) return { values: { now: say(payload.to) } }
-      const { state } = await fencing(proxmox)
+      const checkDone = async () => ((await isInState(finalStates).catch(() => false)) ? true : undefined)
+      const isDone = await until(checkDone, { everyMs: 1000, withinMs: doneWithinMs })
+      if (isDone) return { values: { now: say(payload.to) } }
+
+      const { state } = await readFencing(proxmox)
       return { values: { now: say('asked') }, warnings: [say('late', { state })] }
     })
   },
-  leftovers: async ({ proxmox, say }) => [say('left', { state: (await fencing(proxmox)).state })],
+  leftovers: async ({ proxmox, say }) => [say('left', { state: (await readFencing(proxmox)).state })],
 })
 
-async function fencing(proxmox: ProxmoxWriterPort): Promise<{ state: string; mode: string | undefined }> {
+async function readFencing(proxmox: ProxmoxWriterPort): Promise<{ state: string; mode: string | undefined }> {
   const entry = (await proxmox.haStatus()).find(({ type }) => type === 'fencing')
   return { state: entry?.armedState ?? 'unknown', mode: entry?.resourceMode }
 }

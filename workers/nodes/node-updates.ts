@@ -53,13 +53,18 @@ export default defineWorker({
       const aptError = await refreshPackageLists({ proxmox, effect, follow }, node, i + 1)
       if (aptError !== undefined) failures.set(node, aptError)
     }
+
     return step('list', async () => {
       const lists = await Promise.all(nodes.map((node) => proxmox.updates(node)))
       const fields = nodes.map((name, i) => {
         const list = lists[i] ?? []
-        if (!failures.has(name)) return { name, value: listText(list, say) }
-        return { name, value: list.length === 0 ? say('unknown') : say('atLeast', { updates: listText(list, say) }) }
+        if (!failures.has(name)) return { name, value: describeUpdates(list, say) }
+        return {
+          name,
+          value: list.length === 0 ? say('unknown') : say('atLeast', { updates: describeUpdates(list, say) }),
+        }
       })
+
       const warnings = [
         ...[...failures].map(([node, reason]) => say('failed', { node, reason })),
         ...skipped.map((node) => say('skipped', { node })),
@@ -70,6 +75,7 @@ export default defineWorker({
       }
       const managers = new Set(lists.map((list) => list.find(({ name }) => name === 'pve-manager')?.to ?? ''))
       if (managers.size > 1 && failures.size === 0) warnings.push(say('unequal'))
+
       const count = lists.reduce((sum, { length }) => sum + length, 0)
       if (failures.size + skipped.length === 0) return { values: { count }, fields, warnings }
       return { values: { count: count === 0 ? say('unknown') : say('atLeast', { updates: count }) }, fields, warnings }
@@ -78,16 +84,15 @@ export default defineWorker({
 })
 
 /** Proxmox packages first, then the others. */
-function listText(
+function describeUpdates(
   list: readonly { name: string; from?: string; to: string; origin?: string }[],
   say: (key: 'none' | 'some' | 'more', values?: Record<string, string | number>) => string,
 ): string {
   if (list.length === 0) return say('none')
   const sorted = [...list].sort((a, b) => Number(b.origin === 'Proxmox') - Number(a.origin === 'Proxmox'))
   const names = sorted.slice(0, shownAtMost).map(({ name, from, to }) => `${name} ${from ?? ''} → ${to}`)
-  const rest = list.length - names.length
-  return say('some', {
-    count: list.length,
-    names: [...names, ...(rest > 0 ? [say('more', { count: rest })] : [])].join(', '),
-  })
+
+  const hiddenCount = list.length - names.length
+  if (hiddenCount > 0) names.push(say('more', { count: hiddenCount }))
+  return say('some', { count: list.length, names: names.join(', ') })
 }

@@ -47,23 +47,29 @@ export default defineCommand({
   async plan({ proxmox, say, services, asker, signal }) {
     const { labels } = services.words[asker.language]
     const [realms, users] = await Promise.all([proxmox.accessRealms({ signal }), proxmox.users({ signal })])
+
+    function describeConnection({ mode, secure, verify }: Awaited<ReturnType<typeof proxmox.realmOptions>>): string {
+      const protocol = mode ?? (secure === '1' ? 'ldaps' : 'ldap')
+      if (protocol === 'ldap') return say('open', { way: protocol })
+      return verify === '1' ? protocol : say('unverified', { way: protocol })
+    }
+
     const rows = await Promise.all(
       realms.map(async ({ realm, type, isDefault, comment }) => {
         const options = await proxmox.realmOptions(realm, { signal })
-        const way = options.mode ?? (options.secure === '1' ? 'ldaps' : 'ldap')
-        const ways = way === 'ldap' ? say('open', { way }) : options.verify === '1' ? way : say('unverified', { way })
         const count = users.filter(({ id }) => id.endsWith(`@${realm}`)).length
         const servers = [options.server1, options.server2].filter(Boolean).join(', ')
         return [
           isDefault ? say('standard', { realm }) : realm,
           type,
           servers || '–',
-          type === 'ad' || type === 'ldap' ? ways : '–',
+          type === 'ad' || type === 'ldap' ? describeConnection(options) : '–',
           String(count),
           comment ?? '',
         ]
       }),
     )
+
     const columns = [say('realm'), labels.type, say('server'), say('way'), say('users'), say('comment')]
     rows.sort(([a], [b]) => a!.localeCompare(b!))
     return answer({ title: say('title', { count: rows.length }), table: { columns, rows } })

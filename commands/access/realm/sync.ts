@@ -74,16 +74,20 @@ export default defineCommand({
   async plan({ say, ...context }) {
     const { args, cluster, services, asker } = context
     const { remove, enable, seen } = args
-    const [{ realm, ...plan }, own] = await Promise.all([
+    const [{ realm, ...plan }, quorumTokens] = await Promise.all([
       planSync(context, { dry: false }),
       services.ownTokens(cluster),
     ])
     if (seen === undefined) throw new Refused('realm-look-first', { realm, more: syncArgs(args) })
+
+    const warnings = [say('rightless'), ...tokenWarnings(quorumTokens.access, asker.language)]
+    if (remove) warnings.unshift(say('removes'))
+
     return run(realmSync.job({ realm, node: plan.node, remove, enable, seen }), {
       ...plan,
       title: say('title', { realm, seen }),
       shows: [...plan.shows, { name: say('seen'), value: say('seenText', { seen }) }],
-      warnings: [...(remove ? [say('removes')] : []), say('rightless'), ...tokenWarnings(own.access, asker.language)],
+      warnings,
     })
   },
 })

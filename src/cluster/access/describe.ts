@@ -66,13 +66,15 @@ export function changeFields(
   language: Language,
 ): Field[] {
   const say = texts[language]
-  return [
+  const fields: Field[] = [
     { name: say.who, value: who },
     { name: say.path, value: propagate && !remove ? fill(say.below, { path }) : path },
     { name: say.roles, value: `${describeRoles(before, language)} → ${describeRoles(after, language)}` },
-    ...(gains.length > 0 ? [{ name: say.gains, value: gains.join(', ') }] : []),
-    ...(loses.length > 0 ? [{ name: say.loses, value: loses.join(', ') }] : []),
   ]
+
+  if (gains.length > 0) fields.push({ name: say.gains, value: gains.join(', ') })
+  if (loses.length > 0) fields.push({ name: say.loses, value: loses.join(', ') })
+  return fields
 }
 
 /** A warning if no worker has a token for access management: the job would fail. */

@@ -47,16 +47,23 @@ export async function readAccess(proxmox: Proxmox, signal: AbortSignal): Promise
  */
 export function findSubject(given: string, { users, groups }: Pick<AccessFacts, 'users' | 'groups'>): Subject {
   const who = given.trim()
-  const type = who.includes('!') ? 'token' : who.includes('@') ? 'user' : 'group'
+  const type = inferSubjectType(who)
   const known = {
     user: users.map(({ id }) => id),
     token: users.flatMap(({ id, tokens }) => tokens.map((token) => `${id}!${token}`)),
     group: groups.map(({ group }) => group),
   }
   if (known[type].includes(who)) return { type, who }
-  const all = [...known.user, ...known.group, ...known.token]
-  const close = closestMatches(who, all)
-  throw new Refused('access-who', { given: who, near: (close.length > 0 ? close : all).slice(0, 8).join(', ') })
+
+  const allNames = [...known.user, ...known.group, ...known.token]
+  const similarNames = closestMatches(who, allNames)
+  const suggestions = similarNames.length > 0 ? similarNames : allNames
+  throw new Refused('access-who', { given: who, near: suggestions.slice(0, 8).join(', ') })
+}
+
+function inferSubjectType(name: string): Subject['type'] {
+  if (name.includes('!')) return 'token'
+  return name.includes('@') ? 'user' : 'group'
 }
 
 const validPaths = [
@@ -102,17 +109,22 @@ export interface HeldRole {
  * entries of a user replace those of the user's groups.
  */
 export function rolesOn({ acl, groups }: Pick<AccessFacts, 'acl' | 'groups'>, subject: Subject, path: string) {
-  const ownGroups = subject.type === 'user' ? groups.filter(({ members }) => members.includes(subject.who)) : []
-  let found: HeldRole[] = []
+  const userGroups = subject.type === 'user' ? groups.filter(({ members }) => members.includes(subject.who)) : []
+  const groupNames = userGroups.map(({ group }) => group)
+
+  let roles: HeldRole[] = []
   for (const prefix of prefixes(path)) {
-    const here = acl.filter((entry) => entry.path === prefix && (prefix === path || entry.propagate))
-    const own = here.filter(({ type, who }) => type === subject.type && who === subject.who)
-    const byGroup = here.filter(({ type, who }) => type === 'group' && ownGroups.some(({ group }) => group === who))
-    const ofGroups = byGroup.map(({ role, who }) => ({ role, from: prefix, group: who }))
-    const next = own.length > 0 ? own.map(({ role }) => ({ role, from: prefix })) : ofGroups
-    if (next.length > 0) found = next
+    const entries = acl.filter((entry) => entry.path === prefix && (prefix === path || entry.propagate))
+    const directEntries = entries.filter(({ type, who }) => type === subject.type && who === subject.who)
+    const groupEntries = entries.filter(({ type, who }) => type === 'group' && groupNames.includes(who))
+
+    if (directEntries.length > 0) {
+      roles = directEntries.map(({ role }) => ({ role, from: prefix }))
+    } else if (groupEntries.length > 0) {
+      roles = groupEntries.map(({ role, who }) => ({ role, from: prefix, group: who }))
+    }
   }
-  return found
+  return roles
 }
 
 function prefixes(path: string): string[] {
@@ -180,14 +192,18 @@ export interface Difference {
 export function difference(facts: AccessFacts, change: EntryChange): Difference {
   const before = rolesOn(facts, change, change.path)
   const after = rolesOn({ ...facts, acl: applyChange(facts.acl, change) }, change, change.path)
-  const [had, has] = [privilegesOf(before, facts.roles), privilegesOf(after, facts.roles)]
-  const stays = (one: HeldRole) => after.some((other) => other.role === one.role)
+
+  const oldPrivileges = privilegesOf(before, facts.roles)
+  const newPrivileges = privilegesOf(after, facts.roles)
+  const inheritedRoles = before.filter(({ from }) => from !== change.path)
+  const isKept = ({ role }: HeldRole) => after.some((newRole) => newRole.role === role)
+
   return {
     before,
     after,
-    gains: [...has].filter((one) => !had.has(one)).sort(),
-    loses: [...had].filter((one) => !has.has(one)).sort(),
-    shadowed: change.remove ? [] : before.filter((one) => one.from !== change.path && !stays(one)),
+    gains: [...newPrivileges].filter((privilege) => !oldPrivileges.has(privilege)).sort(),
+    loses: [...oldPrivileges].filter((privilege) => !newPrivileges.has(privilege)).sort(),
+    shadowed: change.remove ? [] : inheritedRoles.filter((role) => !isKept(role)),
   }
 }
 

@@ -13,25 +13,25 @@ export interface RealmChanges {
   keeps: number
 }
 
-const lines: [RegExp, (changes: RealmChanges, what: string) => void][] = [
-  [/^adding (user|group) '(.+)'$/, ({ adds }, what) => void adds.push(what)],
-  [/^remov(?:e|ing) (user|group) '(.+)'$/, ({ removes }, what) => void removes.push(what)],
-  [/^purge (user|group)s? '(.+)' ACL entries$/, ({ purges }, what) => void purges.push(what)],
-  [/^overwriting (user|group) '(.+)'$/, ({ overwrites }, what) => void overwrites.push(what)],
-  [
-    /^updating (user|group) '(.+)'$/,
-    (changes) => {
-      changes.keeps += 1
-    },
-  ],
-]
+/** The lines of the log that announce a change, and the list that each belongs to. */
+const changePatterns = [
+  { list: 'adds', pattern: /^adding (user|group) '(.+)'$/ },
+  { list: 'removes', pattern: /^remov(?:e|ing) (user|group) '(.+)'$/ },
+  { list: 'purges', pattern: /^purge (user|group)s? '(.+)' ACL entries$/ },
+  { list: 'overwrites', pattern: /^overwriting (user|group) '(.+)'$/ },
+] as const
+const keptPattern = /^updating (user|group) '(.+)'$/
 
 export function changesIn(log: readonly string[]): RealmChanges {
   const changes: RealmChanges = { adds: [], removes: [], purges: [], overwrites: [], keeps: 0 }
-  for (const line of log) {
-    for (const [pattern, take] of lines) {
-      const match = pattern.exec(line.trim())
-      if (match) take(changes, `${match[1]} ${match[2]}`)
+
+  for (const rawLine of log) {
+    const line = rawLine.trim()
+    if (keptPattern.test(line)) changes.keeps += 1
+
+    for (const { list, pattern } of changePatterns) {
+      const match = pattern.exec(line)
+      if (match) changes[list].push(`${match[1]} ${match[2]}`)
     }
   }
   return changes
@@ -69,14 +69,14 @@ export function syncParams(
   wanted: { remove: boolean; enable: boolean; dry: boolean },
   { major, minor }: { major: number; minor: number },
 ): Record<string, string | boolean> {
-  const knowsNone = major > 7 || (major === 7 && minor >= 3)
-  const vanished = wanted.remove ? 'entry;acl' : knowsNone ? 'none' : undefined
-  return {
-    scope: 'both',
-    'enable-new': wanted.enable,
-    ...(vanished === undefined ? {} : { 'remove-vanished': vanished }),
-    ...(wanted.dry ? { 'dry-run': true } : {}),
-  }
+  const params: Record<string, string | boolean> = { scope: 'both', 'enable-new': wanted.enable }
+
+  const acceptsNone = major > 7 || (major === 7 && minor >= 3)
+  if (wanted.remove) params['remove-vanished'] = 'entry;acl'
+  else if (acceptsNone) params['remove-vanished'] = 'none'
+
+  if (wanted.dry) params['dry-run'] = true
+  return params
 }
 
 /** The arguments that `access realm test` and `access realm sync` need for the same result. */

@@ -48,12 +48,15 @@ const election = { everyMs: 2000, withinMs: 60_000 }
 
 const isSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
 
-const flagChange = (proxmox: ProxmoxWriterPort, value: boolean): ChangeEffect => ({
-  call: 'PUT /cluster/ceph/flags/noout',
-  id: `noout=${Number(value)}`,
-  isDone: async () => (await isSet(proxmox)) === value,
-  send: () => proxmox.setCephFlag('noout', value),
-})
+function flagChange(proxmox: ProxmoxWriterPort, action: 'set' | 'unset'): ChangeEffect {
+  const value = action === 'set'
+  return {
+    call: 'PUT /cluster/ceph/flags/noout',
+    id: `noout=${Number(value)}`,
+    isDone: async () => (await isSet(proxmox)) === value,
+    send: () => proxmox.setCephFlag('noout', value),
+  }
+}
 
 /** Sets the flag, once for a job or a part. Its worker needs `cleanUpNoout` and `listNooutLeftovers`. */
 export async function setNoout({ payload, proxmox, step, change }: Context): Promise<NooutOwner> {
@@ -61,7 +64,7 @@ export async function setNoout({ payload, proxmox, step, change }: Context): Pro
   if (owner === 'person') return owner
 
   await step('noout', async () => payload.node, 3)
-  await change('noout', flagChange(proxmox, true), 2)
+  await change('noout', flagChange(proxmox, 'set'), 2)
   return owner
 }
 
@@ -71,8 +74,10 @@ export async function releaseNoout(
   owner: NooutOwner,
 ): Promise<Required<Pick<Outcome, 'fields' | 'warnings'>>> {
   if (owner === 'nobody') return { fields: [], warnings: [] }
+
   const { isWhole, text } = await context.step('redundancy', () => waitForRedundancy(context))
-  if (owner === 'job') await context.change('redundancy', flagChange(context.proxmox, false), 2)
+  if (owner === 'job') await context.change('redundancy', flagChange(context.proxmox, 'unset'), 2)
+
   const value = `${text} ${nooutTexts[context.job.language][owner]}`
   if (isWhole) return { fields: [{ name: 'Ceph', value }], warnings: [] }
   return { fields: [], warnings: [`Ceph: ${value} \`ceph status\``] }
@@ -126,7 +131,7 @@ export async function cleanUpNoout(
   if (part === undefined || (await findAbsentNode(proxmox, results, part)) !== undefined) return
 
   await until(() => isSet(proxmox), election)
-  await change('redundancy', flagChange(proxmox, false), 3)
+  await change('redundancy', flagChange(proxmox, 'unset'), 3)
 }
 
 /** A line for the card if the job has left its flag, on purpose or not. */

@@ -5,7 +5,7 @@ import { classifySmartHealth } from './smart.ts'
 
 /**
  * Checks nodes against the minimum and recommended requirements of Proxmox VE. Each topic has one function in `checks`;
- * its texts are in nodes-en.ts and nodes-es.ts. What could not be read is `unknown`, never `pass`.
+ * its texts are in texts.ts. What could not be read is `unknown`, never `pass`.
  */
 
 export type Verdict = 'pass' | 'warn' | 'fail' | 'unknown'
@@ -56,9 +56,9 @@ export interface NodeFacts {
 }
 
 /** A host in no cluster, and why it could not be measured. */
-export const notMeasured = (name: string, standalone: NonNullable<NodeFacts['standalone']>): NodeFacts => ({
-  ...{ name, online: false, standalone, served: 0, promised: 0 },
-})
+export function notMeasured(name: string, standalone: NonNullable<NodeFacts['standalone']>): NodeFacts {
+  return { name, online: false, standalone, served: 0, promised: 0 }
+}
 
 export interface ClusterFacts {
   hosts: readonly NodeFacts[]
@@ -166,7 +166,7 @@ const clusterTopics: ReadonlySet<Topic> = new Set(['links', 'votes'])
 const severity: readonly Verdict[] = ['pass', 'unknown', 'warn', 'fail']
 
 export const worstOf = (verdicts: readonly Verdict[]): Verdict =>
-  verdicts.reduce((one, other) => (severity.indexOf(other) > severity.indexOf(one) ? other : one), 'pass')
+  verdicts.reduce((worst, verdict) => (severity.indexOf(verdict) > severity.indexOf(worst) ? verdict : worst), 'pass')
 
 const notReadable: Result = { verdict: 'unknown', found: 'unread', values: {} }
 
@@ -227,12 +227,16 @@ function checkBootDisk({ disks }: NodeFacts) {
 function checkDisks({ disks }: NodeFacts) {
   const whole = disks?.filter(({ parent }) => !parent)
   if (!whole || whole.length === 0) return notReadable
+
   const kinds = [...new Set(whole.map(({ type }) => type))].sort()
   const values = { count: whole.length, kinds: kinds.join(', '), disk: '' }
+
   const failing = whole.find(({ health }) => classifySmartHealth(health) === 'failing')
   if (failing) return result('fail', 'disk-failing', { ...values, disk: failing.devpath }, 'replace')
+
   const worn = whole.find(({ lifeLeft }) => lifeLeft !== undefined && lifeLeft < 10)
   if (worn) return result('warn', 'disk-worn', { ...values, disk: worn.devpath, left: worn.lifeLeft ?? 0 }, 'replace')
+
   if (!kinds.some((kind) => kind === 'ssd' || kind === 'nvme')) return result('warn', 'disks', values, 'ssd')
   return result('pass', 'disks', values)
 }
