@@ -1,3 +1,4 @@
+/** The checks of `doctor` for a cluster: its endpoints and certificates, quorum, clocks and API tokens. */
 import { held, type TokenLook, type TokenRights } from '../../cluster/access/rights.ts'
 import { hostOf } from '../../config/address.ts'
 import { quoteForShell, shellLine } from '../../core/shell.ts'
@@ -21,46 +22,45 @@ const dayMs = 24 * 60 * 60_000
  * Proxmox renews its built-in certificate 14 days before it expires, and one from ACME 30 days before. A pin stops working
  * at the renewal, so its warning comes earlier than both.
  */
-const soonDays = { trusted: 14, pinned: 45 }
+const warningDays = { trusted: 14, pinned: 45 }
 const builtInIssuer = 'PVE Cluster Manager CA'
 
 export async function endpointCheck(ports: EndpointPorts, say: Say): Promise<Found> {
   const { endpoint, isPinned } = ports
-  const look = await ports.certificate()
-  if (look.kind === 'silent') {
+  const certificate = await ports.certificate()
+
+  if (certificate.kind === 'silent') {
     const url = new URL(endpoint)
-    return result(
-      'fail',
-      endpoint,
-      say('endpointSilent', { why: look.why }),
-      `nc -vz ${hostOf(url)} ${url.port || '443'}`,
-    )
+    const testConnection = `nc -vz ${hostOf(url)} ${url.port || '443'}`
+    return result('fail', endpoint, say('endpointSilent', { why: certificate.why }), testConnection)
   }
-  if (look.kind === 'other-certificate') {
-    return result(
-      'fail',
-      endpoint,
-      say('certificateOther', { got: look.got ?? '-' }),
-      say('certificateRead'),
-      say('certificatePin'),
-    )
+  if (certificate.kind === 'other-certificate') {
+    const found = say('certificateOther', { got: certificate.got ?? '-' })
+    return result('fail', endpoint, found, say('certificateRead'), say('certificatePin'))
   }
-  if (look.kind === 'untrusted') {
-    return result('fail', endpoint, say('certificateUntrusted', { code: look.code }), say('certificateCa'))
+  if (certificate.kind === 'untrusted') {
+    return result('fail', endpoint, say('certificateUntrusted', { code: certificate.code }), say('certificateCa'))
   }
-  const days = Math.floor((look.validUntil - ports.now()) / dayMs)
-  const version = await versionCheck(ports, say(isPinned ? 'pinned' : 'byCa', { days }), say)
-  if (days >= (isPinned ? soonDays.pinned : soonDays.trusted)) return version
-  const found = `${version.found}; ${days < 0 ? say('certificateOver') : say('certificateSoon', { days })}`
-  const renew = [look.issuer.includes(builtInIssuer) ? 'pvecm updatecerts --force' : say('certificateRenew')]
-  if (isPinned) renew.push(say('certificatePin'))
-  return result(version.verdict === 'fail' ? 'fail' : 'warn', endpoint, found, ...version.next, ...renew)
+
+  const days = Math.floor((certificate.validUntil - ports.now()) / dayMs)
+  const check = await versionCheck(ports, say(isPinned ? 'pinned' : 'byCa', { days }), say)
+  const expiresSoon = days < (isPinned ? warningDays.pinned : warningDays.trusted)
+  if (!expiresSoon) return check
+
+  const isBuiltIn = certificate.issuer.includes(builtInIssuer)
+  const renewalSteps = [isBuiltIn ? 'pvecm updatecerts --force' : say('certificateRenew')]
+  if (isPinned) renewalSteps.push(say('certificatePin'))
+
+  const verdict = check.verdict === 'fail' ? 'fail' : 'warn'
+  const expiry = days < 0 ? say('certificateOver') : say('certificateSoon', { days })
+  return result(verdict, endpoint, `${check.found}; ${expiry}`, ...check.next, ...renewalSteps)
 }
 
 async function versionCheck(ports: EndpointPorts, certificate: string, say: Say): Promise<Found> {
   const { endpoint, proxmox, signal } = ports
-  const unread = (why: string) => result('unknown', endpoint, say('versionRead', { certificate, why }))
-  if (!proxmox) return unread(say('noReading'))
+  const cannotRead = (why: string) => result('unknown', endpoint, say('versionRead', { certificate, why }))
+  if (!proxmox) return cannotRead(say('noReading'))
+
   try {
     const [version, status] = await Promise.all([
       proxmox.version({ signal }),
@@ -68,25 +68,30 @@ async function versionCheck(ports: EndpointPorts, certificate: string, say: Say)
     ])
     const name = status?.members.find(({ local }) => local)?.name
     const values = { node: name === undefined ? '' : `${name}: `, version: version.version, certificate }
+
     if (isOld(version)) return result('fail', endpoint, say('versionOld', values))
-    return isTested(version)
-      ? result('pass', endpoint, say('endpointPass', values))
-      : result('warn', endpoint, say('versionUntried', values))
+    if (!isTested(version)) return result('warn', endpoint, say('versionUntried', values))
+    return result('pass', endpoint, say('endpointPass', values))
   } catch (error) {
-    return unread(reason(error))
+    return cannotRead(reason(error))
   }
 }
 
 export const isOld = ({ major, minor }: Version): boolean => major < 7 || (major === 7 && minor < 2)
 
-const isTested = ({ major, minor }: Version): boolean =>
-  major === 9 || (major === 8 && minor >= 4) || (major === 7 && minor === 2)
+function isTested({ major, minor }: Version): boolean {
+  if (major === 7) return minor === 2
+  if (major === 8) return minor >= 4
+  return major === 9
+}
 
 export function quorumCheck(status: ClusterStatus | Error, say: Say): Found {
   const what = say('quorum')
   if (status instanceof Error) return result('unknown', what, say('unknown', { why: reason(status) }))
+
   const { cluster, members } = status
   if (!cluster) return result('pass', what, say('lone'))
+
   const count = members.length
   const online = members.filter((member) => member.online).length
   if (!cluster.quorate) return result('fail', what, say('notQuorate', { online, count }), 'pvecm status')
@@ -94,8 +99,8 @@ export function quorumCheck(status: ClusterStatus | Error, say: Say): Found {
   return online === count ? result('pass', what, found) : result('warn', what, found, 'pvecm status')
 }
 
-/** In seconds. Proxmox reports whole seconds; HA and Ceph have problems above this difference. */
-const apartSeconds = 2
+/** Proxmox reports whole seconds; HA and Ceph have problems above this difference. */
+const maxClockDifferenceSeconds = 2
 
 /** Compares the clocks of the nodes with each other. The local clock only measures how long the requests took. */
 export async function clockCheck(
@@ -106,15 +111,19 @@ export async function clockCheck(
 ): Promise<Found> {
   const what = say('clocks')
   const startedAt = now()
+
   try {
     const times = await Promise.all(nodes.map(async (node) => ({ node, at: await proxmox.nodeTime(node, { signal }) })))
     const tookSeconds = (now() - startedAt) / 1000
+
     times.sort((a, b) => a.at - b.at)
-    const [slow, fast] = [times[0]!, times.at(-1)!]
+    const slow = times[0]!
+    const fast = times.at(-1)!
     const seconds = fast.at - slow.at
-    if (seconds <= apartSeconds + tookSeconds) {
+    if (seconds <= maxClockDifferenceSeconds + tookSeconds) {
       return result('pass', what, say('clocksPass', { seconds: Math.max(1, seconds) }))
     }
+
     const values = { seconds, slow: slow.node, fast: fast.node }
     return result('warn', what, say('clocksWarn', values), say('clocksFix', values))
   } catch (error) {
@@ -129,21 +138,18 @@ export function tokenCheck(kind: 'read' | 'act', look: Look, say: Say): Found {
   const what = say(kind === 'read' ? 'readToken' : 'actToken')
   if (look === 'none') return result('fail', what, say('tokenNone'), say('giveSecret'))
   if (look === 'nobody') return result('unknown', what, say('tokenNobody'), 'quorum worker')
+
   const { token } = look
   if ('permissions' in look) return result('pass', what, say('tokenPass', { token }))
   if (look.trouble === 'unreachable') {
     return result('fail', what, say('tokenUnreachable', { token, raw: look.raw }), say('tokenRetry'))
   }
+
   const [user = '', name = ''] = token.split('!')
+  const removeExpiry = shellLine`pveum user token modify ${user} ${name} --expire 0`
   // The token `read` has permissions of its own; the token `act` has those of its user.
-  const again = say('tokenAnew', { user: quoteForShell(user), name, privsep: kind === 'read' ? 1 : 0 })
-  return result(
-    'fail',
-    what,
-    say('tokenRefused', { token }),
-    shellLine`pveum user token modify ${user} ${name} --expire 0`,
-    again,
-  )
+  const createAgain = say('tokenAnew', { user: quoteForShell(user), name, privsep: kind === 'read' ? 1 : 0 })
+  return result('fail', what, say('tokenRefused', { token }), removeExpiry, createAgain)
 }
 
 const audits = [
@@ -161,8 +167,10 @@ export const missingAudits = (permissions: TokenRights['permissions']): typeof a
 export function readTokenCheck(look: Look, say: Say): Found {
   const check = tokenCheck('read', look, say)
   if (typeof look === 'string' || !('permissions' in look)) return check
+
   const missing = missingAudits(look.permissions)
   if (missing.length === 0) return check
+
   const lines = missing.flatMap(({ path, privilege }) =>
     grantLines(look, { path, privileges: [privilege] }, 'read', []),
   )
@@ -170,7 +178,8 @@ export function readTokenCheck(look: Look, say: Say): Found {
   return result('fail', check.what, say('tokenLow', { token: look.token, missing: names }), ...new Set(lines))
 }
 
-export const rootCheck = (hasRoot: boolean, say: Say): Found =>
-  hasRoot
-    ? result('pass', 'root@pam', say('rootPass'))
-    : result('unknown', 'root@pam', say('rootUnknown'), 'quorum worker --root')
+/** Some calls are allowed only to root@pam, which needs a worker that was started with `--root`. */
+export function rootCheck({ hasRoot }: { hasRoot: boolean }, say: Say): Found {
+  if (hasRoot) return result('pass', 'root@pam', say('rootPass'))
+  return result('unknown', 'root@pam', say('rootUnknown'), 'quorum worker --root')
+}

@@ -19,24 +19,26 @@ export function commandChecks(catalogue: Catalogue, looks: Looks, say: Say): Fou
 }
 
 const tokenKinds: readonly TokenKind[] = ['read', 'act', 'access']
+const worstFirst = ['fail', 'warn', 'unknown'] as const
 
 function commandCheck(entry: Entry, catalogue: Catalogue, looks: Looks, say: Say): Found {
   const { path: what } = entry
   const needs = needsOf(entry, catalogue)
-  const missing = [
-    ...tokenKinds.flatMap((kind) => missingPrivileges(kind, needs[kind], catalogue, looks, say)),
-    ...(looks.root ? [] : rootCalls(needs.act, say)),
-  ]
+  const missing = tokenKinds.flatMap((kind) => missingPrivileges(kind, needs[kind], catalogue, looks, say))
+  if (!looks.root) missing.push(...rootCalls(needs.act, say))
+
   if (missing.length === 0) {
-    const privileges = namesOf(Object.values(needs).flat(), looks.major)
+    const privileges = listPrivileges(Object.values(needs).flat(), looks.major)
     return result('pass', what, privileges ? say('commandPass', { privileges }) : say('commandNothing'))
   }
-  const worst = (['fail', 'warn', 'unknown'] as const).find((one) => missing.some(({ verdict }) => verdict === one))!
-  const next = new Set(missing.flatMap((one) => one.next))
+
+  const verdicts = missing.map(({ verdict }) => verdict)
+  const worst = worstFirst.find((verdict) => verdicts.includes(verdict))!
+  const next = new Set(missing.flatMap((check) => check.next))
   return result(worst, what, missing.map(({ found }) => found).join('; '), ...next)
 }
 
-const namesOf = (needs: readonly Need[], major: number): string =>
+const listPrivileges = (needs: readonly Need[], major: number): string =>
   [...new Set(privilegesByPath(needs, major).flatMap(({ privileges }) => privileges))].sort().join(', ')
 
 const tokenWords = { read: 'theReading', act: 'theActing', access: 'theAccess' } as const
@@ -50,17 +52,20 @@ function missingPrivileges(
   say: Say,
 ): Found[] {
   const look = looks[kind]
-  const names = namesOf(needs, looks.major)
+  const names = listPrivileges(needs, looks.major)
   if (names === '') return []
+
   if (typeof look === 'string' || !('permissions' in look)) {
     const token = typeof look === 'string' ? say(tokenWords[kind]) : look.token
     return [result('unknown', '', say('commandUnknown', { privileges: names, token }))]
   }
+
   const { token } = look
   return privilegesByPath(needs, looks.major).flatMap(({ path, privileges }) =>
     keepKnownPrivileges(privileges, look.roles).flatMap((privilege) => {
       const reach = held(look.permissions, path, privilege)
       if (reach === 'everywhere') return []
+
       const all = keepKnownPrivileges(everyPrivilege(catalogue, kind, looks.major), look.roles)
       const next = grantLines(look, { path, privileges: [privilege] }, kind, all)
       if (reach === 'nowhere') {

@@ -58,6 +58,7 @@ export function createDoctor(ports: DoctorPorts): Doctor {
       setMaxListeners(0, signal)
       const say = speaker(language)
       const wanted = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
+
       const isLocal = await isRedisLocal(ports)
       const [keyFit, redis, chat, cards, examined] = await Promise.all([
         ports.keyFit?.(),
@@ -66,8 +67,10 @@ export function createDoctor(ports: DoctorPorts): Doctor {
         cardChecks(ports.validateCards, say),
         Promise.all(wanted.map((cluster) => examineCluster(cluster, { ...ports, signal }, say))),
       ])
+
       const look = ports.installation()
-      const installation = 'faults' in look ? faultChecks(look.faults, say) : installationChecks(look, !isLocal, say)
+      const installation =
+        'faults' in look ? faultChecks(look.faults, say) : installationChecks(look, { isRedisLocal: isLocal }, say)
       const sites = examined.map(({ site }) => site)
       return [
         ...placed({ area: 'installation' }, installation),
@@ -105,19 +108,18 @@ async function examineCluster(
       }),
     ),
   ])
+
   const members = status instanceof Error ? [] : status.members
   const online = members.filter((member) => member.online).map((member) => member.name)
-  const clocks = read && online.length > 1 ? [await clockCheck(read, online, { now, signal }, say)] : []
+
+  const clusterChecks = [...endpoints, quorumCheck(status, say)]
+  if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, say))
+  clusterChecks.push(readTokenCheck(readLook, say), tokenCheck('act', actLook, say))
+  if (hasRoot || needsRoot(catalogue)) clusterChecks.push(rootCheck({ hasRoot }, say))
+
   const looks = { read: readLook, act: actLook, access: accessLook, root: hasRoot, major: version?.major ?? 9 }
   const checks = [
-    ...placed({ area: 'cluster', cluster: name }, [
-      ...endpoints,
-      quorumCheck(status, say),
-      ...clocks,
-      readTokenCheck(readLook, say),
-      tokenCheck('act', actLook, say),
-      ...(hasRoot || needsRoot(catalogue) ? [rootCheck(hasRoot, say)] : []),
-    ]),
+    ...placed({ area: 'cluster', cluster: name }, clusterChecks),
     ...placed({ area: 'command', cluster: name }, commandChecks(catalogue, looks, say)),
   ]
   return { checks, site: { cluster: name, nodes: await nodeAddresses(cluster, members, network) } }

@@ -1,3 +1,4 @@
+/** Suggests the `pveum` commands that give an API token the privileges that it lacks. */
 import { collectionOf, type TokenRights } from '../../cluster/access/rights.ts'
 import type { TokenKind } from '../../core/needs.ts'
 import { shellLine } from '../../core/shell.ts'
@@ -29,50 +30,62 @@ export function grantLines(
   all: readonly string[],
 ): string[] {
   const path = collectionOf(missing.path)
-  const roleOf = (name: string) => rights.roles?.find((role) => role.name === name)
+  const subjects = listSubjects(rights)
+  const findRole = (name: string) => rights.roles?.find((role) => role.name === name)
+
   const lines = new Set<string>()
-  const put = (subject: { kind: string; id: string }, at: string, role: string) =>
-    lines.add(shellLine`pveum acl modify ${at} --${subject.kind}s ${subject.id} --roles ${role}`)
-  for (const subject of subjectsOf(rights)) {
-    const entries = nearest(rights.acl ?? [], subject.id, path)
-    const has = new Set(entries.flatMap(({ role }) => roleOf(role)?.privileges ?? []))
-    const lacks = missing.privileges.filter((privilege) => !has.has(privilege))
-    if (lacks.length === 0) continue
-    const privileges = lacks.join(',')
-    const own = entries.find(({ role }) => roleOf(role)?.builtIn === false)
-    if (own && kind !== 'read') {
-      lines.add(`pveum role modify ${own.role} --append 1 --privs "${privileges}"`)
-      continue
-    }
+  for (const subject of subjects) {
+    const entries = findNearestEntries(rights.acl ?? [], subject.id, path)
+    const granted = new Set(entries.flatMap(({ role }) => findRole(role)?.privileges ?? []))
+    const lacking = missing.privileges.filter((privilege) => !granted.has(privilege))
+    if (lacking.length === 0) continue
+
+    // The token `read` gets a built-in role, which is neither created nor extended.
     const role = roleFor[kind]
-    if (kind !== 'read' && roleOf(role)) lines.add(`pveum role modify ${role} --append 1 --privs "${privileges}"`)
-    else if (kind !== 'read') lines.add(`pveum role add ${role} --privs "${all.join(',')}"`)
-    put(subject, entries[0]?.path ?? '/', role)
+    if (kind !== 'read') {
+      const customEntry = entries.find((entry) => findRole(entry.role)?.builtIn === false)
+      if (customEntry) {
+        lines.add(extendRoleLine(customEntry.role, lacking))
+        continue
+      }
+      lines.add(findRole(role) ? extendRoleLine(role, lacking) : `pveum role add ${role} --privs "${all.join(',')}"`)
+    }
+    lines.add(aclLine(subject, entries[0]?.path ?? '/', role))
   }
+  if (lines.size > 0) return [...lines]
+
   // By its entries the token has the privileges, so a group entry or NoAccess overrides them. An entry on the path
   // itself has priority.
-  if (lines.size === 0) for (const subject of subjectsOf(rights)) put(subject, path, roleFor[kind])
-  return [...lines]
+  return subjects.map((subject) => aclLine(subject, path, roleFor[kind]))
+}
+
+function extendRoleLine(role: string, privileges: readonly string[]): string {
+  return `pveum role modify ${role} --append 1 --privs "${privileges.join(',')}"`
+}
+
+function aclLine(subject: { kind: 'user' | 'token'; id: string }, path: string, role: string): string {
+  return shellLine`pveum acl modify ${path} --${subject.kind}s ${subject.id} --roles ${role}`
 }
 
 /**
  * The user, and the token itself if its privileges are separated from the user's. Proxmox does not tell a token whether
  * they are. A token with permissions but without an entry of its own has those of its user.
  */
-function subjectsOf({ token, permissions, acl }: Pick<TokenRights, 'token' | 'permissions' | 'acl'>) {
+function listSubjects({ token, permissions, acl }: Pick<TokenRights, 'token' | 'permissions' | 'acl'>) {
   const user = token.split('!')[0]!
   const ofUser = { kind: 'user' as const, id: user }
   const ofToken = { kind: 'token' as const, id: token }
-  const hasOwn = acl?.some(({ type, who }) => type === 'token' && who === token)
-  const inherits = hasOwn === false && Object.keys(permissions).length > 0
+
+  const hasTokenEntry = acl?.some(({ type, who }) => type === 'token' && who === token)
+  const inherits = hasTokenEntry === false && Object.keys(permissions).length > 0
   return inherits ? [ofUser] : [ofUser, ofToken]
 }
 
 /** The entries that apply to a path: those on the path itself, or else on the nearest parent. */
-function nearest(acl: readonly AclEntry[], who: string, path: string): AclEntry[] {
-  const own = acl.filter((entry) => entry.who === who && entry.type !== 'group')
+function findNearestEntries(acl: readonly AclEntry[], who: string, path: string): AclEntry[] {
+  const ofSubject = acl.filter((entry) => entry.who === who && entry.type !== 'group')
   for (let at = path; ; at = at.slice(0, at.lastIndexOf('/')) || '/') {
-    const here = own.filter((entry) => entry.path === at && (at === path || entry.propagate))
+    const here = ofSubject.filter((entry) => entry.path === at && (at === path || entry.propagate))
     if (here.length > 0 || at === '/') return here
   }
 }

@@ -1,3 +1,4 @@
+/** The checks of `doctor` for this machine: the configuration, the data folder, the signing key and where alerts go. */
 import type { Fault } from '../../config/faults.ts'
 import type { lookAtKey } from '../../config/key.ts'
 import { shellLine } from '../../core/shell.ts'
@@ -20,37 +21,58 @@ export interface InstallationLook {
 }
 
 /** One row for each error of the configuration. These texts are in English only, like those at start-up. */
-export const faultChecks = (faults: readonly Fault[], say: Say): Found[] =>
-  faults.map(({ line, path, says, hint }) =>
-    result('fail', say('config'), `${line > 0 ? `${line}: ` : ''}${path} ${says}`, `# ${hint}`),
-  )
-
-export function installationChecks(look: InstallationLook, isRedisElsewhere: boolean, say: Say): Found[] {
-  const { dir, why } = look.data
-  const file = look.file ?? say('noFile')
-  const mkdir = shellLine`sudo install -d -m 700 -o "$USER" ${dir}`
-  return [
-    result('pass', say('config'), say('configPass', { file, clusters: look.clusters })),
-    why === undefined
-      ? result('pass', say('dataFolder'), say('dataPass', { dir }))
-      : result('fail', say('dataFolder'), say('dataFail', { dir, why }), mkdir),
-    keyCheck(look.key, isRedisElsewhere, say),
-    ...(look.oncall ? [alertChannelCheck(look.clustersWithoutChannel, say), ...oncallChecks(look.oncall, say)] : []),
-  ]
+export function faultChecks(faults: readonly Fault[], say: Say): Found[] {
+  return faults.map(({ line, path, says, hint }) => {
+    const linePrefix = line > 0 ? `${line}: ` : ''
+    return result('fail', say('config'), `${linePrefix}${path} ${says}`, `# ${hint}`)
+  })
 }
 
-function keyCheck(key: ReturnType<typeof lookAtKey>, isRedisElsewhere: boolean, say: Say): Found {
+interface RedisLocation {
+  isRedisLocal: boolean
+}
+
+export function installationChecks(installation: InstallationLook, location: RedisLocation, say: Say): Found[] {
+  const { file = say('noFile'), clusters, data, key, oncall } = installation
+  const checks = [
+    result('pass', say('config'), say('configPass', { file, clusters })),
+    dataFolderCheck(data, say),
+    keyCheck(key, location, say),
+  ]
+
+  if (oncall) {
+    checks.push(alertChannelCheck(installation.clustersWithoutChannel, say))
+    checks.push(...oncallChecks(oncall, say))
+  }
+  return checks
+}
+
+function dataFolderCheck({ dir, why }: InstallationLook['data'], say: Say): Found {
+  if (why === undefined) return result('pass', say('dataFolder'), say('dataPass', { dir }))
+
+  const createFolder = shellLine`sudo install -d -m 700 -o "$USER" ${dir}`
+  return result('fail', say('dataFolder'), say('dataFail', { dir, why }), createFolder)
+}
+
+function keyCheck(key: InstallationLook['key'], { isRedisLocal }: RedisLocation, say: Say): Found {
   const what = say('key')
   if (key.kind === 'given') return result('pass', what, say('keyGiven'))
-  const { kind, file } = key
-  if (kind === 'file' && (Number.parseInt(key.mode, 8) & 0o077) !== 0) {
+
+  const { file } = key
+  const hasKeyFile = key.kind === 'file'
+  if (hasKeyFile && isOpenToOthers(key.mode)) {
     return result('fail', what, say('keyOpen', { file, mode: key.mode }), shellLine`chmod 600 ${file}`)
   }
-  const found = say(kind === 'file' ? 'keyFile' : 'keyNone', { file })
-  if (!isRedisElsewhere) return result(kind === 'file' ? 'pass' : 'warn', what, found)
-  const share = `export QUORUM_KEY=$(${kind === 'file' ? shellLine`cat ${file}` : 'openssl rand -hex 32'})`
-  return result('warn', what, `${found}. ${say('keyShared')}`, share)
+
+  const found = say(hasKeyFile ? 'keyFile' : 'keyNone', { file })
+  if (isRedisLocal) return result(hasKeyFile ? 'pass' : 'warn', what, found)
+
+  // Other machines may use the same Redis, and all of them need the same key.
+  const printKey = hasKeyFile ? shellLine`cat ${file}` : 'openssl rand -hex 32'
+  return result('warn', what, `${found}. ${say('keyShared')}`, `export QUORUM_KEY=$(${printKey})`)
 }
+
+const isOpenToOthers = (octalMode: string): boolean => (Number.parseInt(octalMode, 8) & 0o077) !== 0
 
 function alertChannelCheck(clustersWithoutChannel: readonly string[], say: Say): Found {
   if (clustersWithoutChannel.length === 0) return result('pass', say('alertChannel'), say('alertChannelPass'))

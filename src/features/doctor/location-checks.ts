@@ -40,10 +40,14 @@ export async function isRedisLocal(locations: Locations): Promise<boolean> {
 /** Which parts of Quorum run on the machine with these addresses. */
 export async function ownServicesAt(locations: Locations, addresses: Addresses): Promise<('bot' | 'redis')[]> {
   if (!locations.network) return []
-  const isThere = (all: Addresses) => all.some((one) => addresses.includes(one))
-  const own = locations.network.own()
-  const ofRedis = (await isRedisLocal(locations)) ? own : await redisAddresses(locations)
-  return [...(isThere(own) ? (['bot'] as const) : []), ...(isThere(ofRedis) ? (['redis'] as const) : [])]
+
+  const botHost = locations.network.own()
+  const redisHost = (await isRedisLocal(locations)) ? botHost : await redisAddresses(locations)
+
+  const services: ('bot' | 'redis')[] = []
+  if (botHost.some((address) => addresses.includes(address))) services.push('bot')
+  if (redisHost.some((address) => addresses.includes(address))) services.push('redis')
+  return services
 }
 
 export async function locationChecks(locations: Locations, sites: readonly Site[], say: Say): Promise<Found[]> {
@@ -57,13 +61,14 @@ export async function locationChecks(locations: Locations, sites: readonly Site[
  * Warns if Quorum or Redis runs on a node of a watched cluster. It cannot find out whether they run in a guest of the
  * cluster, which would be as bad.
  */
-function locationCheck(what: string, own: Addresses, sites: readonly Site[], say: Say): Found {
+function locationCheck(what: string, addresses: Addresses, sites: readonly Site[], say: Say): Found {
   const known = sites.filter(({ nodes }) => nodes.length > 0)
   for (const { cluster, nodes } of known) {
-    const address = own.find((one) => nodes.includes(one))
+    const address = addresses.find((candidate) => nodes.includes(candidate))
     if (address === undefined) continue
     return result('warn', what, say('locationWarn', { address, cluster }), say('locationMove', { cluster }))
   }
-  if (known.length < sites.length || own.length === 0) return result('unknown', what, say('locationUnknown'))
+
+  if (known.length < sites.length || addresses.length === 0) return result('unknown', what, say('locationUnknown'))
   return result('pass', what, say('locationPass'))
 }

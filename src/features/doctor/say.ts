@@ -1,3 +1,4 @@
+/** What all checks of `doctor` share: their texts in the reader's language, and the form of a result. */
 import { fill, type Language, type Values } from '../../core/language.ts'
 import type { Check, Verdict } from './port.ts'
 import { type Word, words } from './texts.ts'
@@ -12,12 +13,13 @@ export const speaker =
   (word, values) =>
     fill(words[language][word], values)
 
-export const result = (verdict: Verdict, what: string, found: string, ...next: string[]): Found => ({
-  ...{ verdict, what, found, next },
-})
+/** One row of the report: what was checked, what was found, and the next steps that fix it. */
+export function result(verdict: Verdict, what: string, found: string, ...next: string[]): Found {
+  return { verdict, what, found, next }
+}
 
 export const placed = (about: Pick<Check, 'area' | 'cluster'>, found: readonly Found[]): Check[] =>
-  found.map((one) => ({ ...about, ...one }))
+  found.map((check) => ({ ...about, ...check }))
 
 /** The first line of an error, shortened for a table. */
 export const reason = (error: unknown): string =>

@@ -28,9 +28,10 @@ export async function announceFindings(
   roundBeganAtMs: number,
 ): Promise<void> {
   const { health, outbox, hash } = services
-  const whole = await summarize(health, cluster, report)
-  const summary = { ...whole, active: whole.active.filter(({ readAtMs }) => readAtMs >= roundBeganAtMs) }
+  const fullSummary = await summarize(health, cluster, report)
+  const summary = { ...fullSummary, active: fullSummary.active.filter(({ readAtMs }) => readAtMs >= roundBeganAtMs) }
   const announced = await health.announced(cluster)
+
   for (const channel of channels) {
     const { target, language } = channel
     for (const [topic, message] of cardsByTopic(summary, announced, channel)) {
@@ -46,35 +47,54 @@ export async function announceFindings(
       })
     }
   }
+
   const nowMs = health.now()
-  const postedEarlier = whole.active.filter(({ id }) => id in announced.lastSeenAtMsById)
-  const lastSeenAtMsById = Object.fromEntries([
-    ...Object.entries(announced.lastSeenAtMsById).filter(([, seenAtMs]) => nowMs - seenAtMs < forgetAfterMs),
-    ...[...summary.active, ...summary.snoozed, ...postedEarlier].map(({ id }) => [id, nowMs]),
-  ])
-  // A snooze is over when its finding was posted again, or is forgotten: its VMID may come to mean another guest.
-  const activeIds = new Set(summary.active.map(({ id }) => id))
-  const isOver = ([id, untilMs]: [string, number]): boolean =>
-    untilMs === summary.snoozes[id] && (activeIds.has(id) || !(id in lastSeenAtMsById))
-  if (Object.entries(summary.snoozes).some(isOver))
-    await health.changeSnoozes(cluster, (current) =>
-      Object.fromEntries(Object.entries(current).filter((snooze) => !isOver(snooze))),
-    )
+  const postedEarlier = fullSummary.active.filter(({ id }) => id in announced.lastSeenAtMsById)
+  const lastSeenAtMsById = Object.fromEntries(
+    Object.entries(announced.lastSeenAtMsById).filter(([, seenAtMs]) => nowMs - seenAtMs < forgetAfterMs),
+  )
+  for (const { id } of [...summary.active, ...summary.snoozed, ...postedEarlier]) lastSeenAtMsById[id] = nowMs
+
+  await removeEndedSnoozes(health, summary, lastSeenAtMsById)
   await health.saveAnnounced(cluster, { roundCount: announced.roundCount + 1, lastSeenAtMsById })
+}
+
+/** A snooze is over when its finding was posted again, or is forgotten: its VMID may come to mean another guest. */
+async function removeEndedSnoozes(
+  health: DispatchServices['health'],
+  { cluster, active, snoozes }: Summary,
+  lastSeenAtMsById: Announced['lastSeenAtMsById'],
+): Promise<void> {
+  const activeIds = new Set(active.map(({ id }) => id))
+  function isOver([id, untilMs]: [string, number]): boolean {
+    const wasChangedMeanwhile = untilMs !== snoozes[id]
+    if (wasChangedMeanwhile) return false
+    return activeIds.has(id) || !(id in lastSeenAtMsById)
+  }
+
+  if (!Object.entries(snoozes).some(isOver)) return
+  await health.changeSnoozes(cluster, (current) =>
+    Object.fromEntries(Object.entries(current).filter((snooze) => !isOver(snooze))),
+  )
 }
 
 /** A card for each check that has news. The first check of a cluster finds all that has piled up, which goes on one card. */
 function cardsByTopic(summary: Summary, announced: Announced, locale: Locale): [topic: string, card: Message][] {
   const words = texts[locale.language]
   const isFirst = announced.roundCount === 0
-  const isNews = ({ id, kind }: ListedFinding): boolean =>
-    isFirst || id in summary.snoozes || !(id in announced.lastSeenAtMsById || kind.opensIncident)
+  function isNews({ id, kind }: ListedFinding): boolean {
+    if (isFirst || id in summary.snoozes) return true
+    const wasPosted = id in announced.lastSeenAtMsById
+    return !wasPosted && !kind.opensIncident
+  }
+
   const groups = groupFindings(summary.active.filter(isNews), 'check')
   if (isFirst && groups.length > 1) {
     const card = healthCard(summary, locale)
     const hint = fill(words.snoozeHint, { check: summary.active.at(-1)!.check.id })
     return [['all', { ...card, text: `${card.text ?? ''} ${hint}`.trim() }]]
   }
+
   return groups.map((active) => {
     const { check } = active[0]!
     const card = checkCard({ ...summary, active, snoozed: [], unknowns: [], guestReadings: [] }, check, locale)

@@ -1,8 +1,10 @@
+/** The brief: a scheduled card with the state of a cluster and the findings of its health checks. */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import type { DispatchServices } from '../../core/events.ts'
 import { fill } from '../../core/language.ts'
+import type { Message } from '../../core/message.ts'
 import { holds } from '../../core/roles.ts'
-import { describeCount, healthCard, summarize } from './cards.ts'
+import { describeCount, healthCard, type Summary, summarize } from './cards.ts'
 import type { Brief } from './health-store.ts'
 import { checkNow } from './run-checks.ts'
 import { texts } from './texts.ts'
@@ -11,50 +13,73 @@ type Content = Pick<Card, 'message' | 'seenAtSeconds'>
 
 /** Posts a brief, also when the cluster does not answer. The same `runId` gives the same card. */
 export async function postBrief(services: DispatchServices, brief: Brief, runId: string): Promise<void> {
-  const { cluster, target, language, reader } = brief
-  // Nobody else can switch off a brief in somebody's direct messages.
-  if (reader !== undefined && !holds(await services.access.roleOf(reader, { cluster, channel: target }), 'viewer'))
-    return
+  const { cluster, target, language } = brief
+  if (!(await mayBePosted(services, brief))) return
 
-  const words = texts[language]
   const content = await readBrief(services, brief).catch((error): Content => {
-    if (!services.explain(error)) services.report(error, { cluster })
-    const title = fill(words.titleOfBrief, { cluster, count: words.unreadCluster })
-    return { message: { title, state: 'stale', text: words.unreadNext } }
+    const isKnownError = Boolean(services.explain(error))
+    if (!isKnownError) services.report(error, { cluster })
+    return describeUnreadCluster(brief)
   })
-  await services.outbox.put({
-    ...content,
-    key: `h-${services.hash(runId)}`,
-    target,
-    language,
-    cluster,
-    order: CardStage.final,
-  })
+
+  const key = `h-${services.hash(runId)}`
+  await services.outbox.put({ ...content, key, target, language, cluster, order: CardStage.final })
+}
+
+/** Nobody else can switch off a brief in somebody's direct messages, so it stops when that person loses their role. */
+async function mayBePosted({ access }: DispatchServices, { cluster, target, reader }: Brief): Promise<boolean> {
+  if (reader === undefined) return true
+  const role = await access.roleOf(reader, { cluster, channel: target })
+  return holds(role, 'viewer')
+}
+
+function describeUnreadCluster({ cluster, language }: Brief): Content {
+  const words = texts[language]
+  const title = fill(words.titleOfBrief, { cluster, count: words.unreadCluster })
+  return { message: { title, state: 'stale', text: words.unreadNext } }
 }
 
 async function readBrief(services: DispatchServices, brief: Brief): Promise<Content> {
   const { cluster } = brief
-  const words = texts[brief.language]
   const proxmox = services.clusters.get(cluster)
   const report = await checkNow({ proxmox, services, cluster })
   const summary = await summarize(services.health, cluster, report)
-  const { nodes, guests } = await proxmox.resources()
+  const counts = await countCluster(services, cluster)
+  return { message: briefCard(summary, counts, brief), seenAtSeconds: report.seenAtSeconds }
+}
+
+type ClusterCounts = Record<'onlineCount' | 'nodeCount' | 'runningCount' | 'guestCount' | 'incidentCount', number>
+
+async function countCluster(services: DispatchServices, cluster: string): Promise<ClusterCounts> {
+  const { nodes, guests } = await services.clusters.get(cluster).resources()
   const incidents = await services.incidents.list({ cluster, live: true, most: 1000 })
+
+  // Proxmox goes on listing the guests of a failed node as running for a while.
   const onlineNodes = nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
-  const overview = fill(words.overview, {
+  const running = guests.filter(({ status, node }) => status === 'running' && onlineNodes.includes(node))
+
+  return {
     onlineCount: onlineNodes.length,
     nodeCount: nodes.length,
-    runningCount: guests.filter(({ status, node }) => status === 'running' && onlineNodes.includes(node)).length,
+    runningCount: running.length,
     guestCount: guests.filter(({ template }) => !template).length,
     incidentCount: incidents.length,
-  })
-  const message = healthCard(summary, brief)
-  const verdicts: string[] = []
-  if (onlineNodes.length < nodes.length)
-    verdicts.push(fill(words.nodesNotOnline, { count: nodes.length - onlineNodes.length }))
-  if (incidents.length > 0) verdicts.push(fill(words.openIncidents, { count: incidents.length }))
-  message.title = fill(words.titleOfBrief, { cluster, count: [...verdicts, describeCount(summary, brief)].join(', ') })
-  message.text = `${overview} ${message.text ?? ''}`.trim()
-  if (incidents.length > 0 || onlineNodes.length < nodes.length) message.state = 'warning'
-  return { message, seenAtSeconds: report.seenAtSeconds }
+  }
+}
+
+/** The card of `health`, with offline nodes and open incidents in front of its findings. */
+function briefCard(summary: Summary, counts: ClusterCounts, brief: Brief): Message {
+  const words = texts[brief.language]
+  const offlineCount = counts.nodeCount - counts.onlineCount
+
+  const problems: string[] = []
+  if (offlineCount > 0) problems.push(fill(words.nodesNotOnline, { count: offlineCount }))
+  if (counts.incidentCount > 0) problems.push(fill(words.openIncidents, { count: counts.incidentCount }))
+
+  const card = healthCard(summary, brief)
+  const verdicts = [...problems, describeCount(summary, brief)]
+  card.title = fill(words.titleOfBrief, { cluster: brief.cluster, count: verdicts.join(', ') })
+  card.text = `${fill(words.overview, counts)} ${card.text ?? ''}`.trim()
+  if (problems.length > 0) card.state = 'warning'
+  return card
 }

@@ -1,3 +1,4 @@
+/** Shows the report of a cluster's health checks: as a card, as the card of one check, and as one line in `status`. */
 import { asDetail } from '../../core/cards/marks.ts'
 import { fill, type Locale } from '../../core/language.ts'
 import { commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
@@ -25,7 +26,9 @@ export interface Summary {
   active: ListedFinding[]
   snoozed: ListedFinding[]
   snoozes: Snoozes
+  /** What could not be checked, and why. */
   unknowns: Reading['unknowns']
+  /** Not all guests are read in each check. One that was never read has `readAtMs` 0. */
   guestReadings: Reading[]
 }
 
@@ -37,12 +40,15 @@ const mostLinesInFile = 1000
 const longestSubjectList = 1500
 
 export async function summarize(health: HealthStore, cluster: string, report: Report): Promise<Summary> {
-  const [findings, snoozes, nowMs] = [listFindings(report), await health.snoozes(cluster), health.now()]
+  const findings = listFindings(report)
+  const snoozes = await health.snoozes(cluster)
+  const nowMs = health.now()
+
   return {
     cluster,
     checkedAtMs: report.checkedAtMs,
-    active: findings.filter((one) => !isSnoozed(one, snoozes, nowMs)),
-    snoozed: findings.filter((one) => isSnoozed(one, snoozes, nowMs)),
+    active: findings.filter((finding) => !isSnoozed(finding, snoozes, nowMs)),
+    snoozed: findings.filter((finding) => isSnoozed(finding, snoozes, nowMs)),
     snoozes,
     unknowns: readingsOf(report).flatMap(({ unknowns }) => unknowns),
     guestReadings: Object.values(report.ofGuests),
@@ -52,18 +58,19 @@ export async function summarize(health: HealthStore, cluster: string, report: Re
 const isComplete = ({ unknowns, guestReadings }: Summary): boolean =>
   unknowns.length === 0 && guestReadings.every(({ readAtMs }) => readAtMs > 0)
 
-/** `3 findings (1 critical)` */
+/** Counts the findings in words, such as `3 findings (1 critical)`. */
 export function describeCount(summary: Summary, locale: Locale): string {
   const words = texts[locale.language]
   const counted = countedFindings(summary.active, { ...locale, checkedAtMs: summary.checkedAtMs })
   const count = counted.length
   const criticalCount = counted.filter(({ kind }) => kind.severity === 'critical').length
+
   let findings = fill([words.none, words.one][count] ?? words.many, { count })
   if (criticalCount > 0) findings = fill(words.critical, { findings, count: criticalCount })
   return isComplete(summary) ? findings : fill(words.partlyUnknown, { findings })
 }
 
-function stateOf(summary: Summary): State {
+function chooseState(summary: Summary): State {
   if (summary.active.some(({ kind }) => kind.severity !== 'notice')) return 'warning'
   return summary.active.length === 0 && isComplete(summary) ? 'ok' : 'info'
 }
@@ -77,10 +84,11 @@ export async function readHealthLine(
   const words = texts[locale.language]
   const report = await health.report(cluster)
   if (!report) return { name: words.health, value: words.notChecked, state: 'info' }
+
   const summary = await summarize(health, cluster, report)
   const count = describeCount(summary, locale)
   const value = fill(words.inStatus, { count, time: moment(report.checkedAtMs, locale) })
-  return { name: words.health, value, state: stateOf(summary), problem: fill(words.inStatusTitle, { count }) }
+  return { name: words.health, value, state: chooseState(summary), problem: fill(words.inStatusTitle, { count }) }
 }
 
 export function healthCard(summary: Summary, locale: Locale): Message {
@@ -89,10 +97,10 @@ export function healthCard(summary: Summary, locale: Locale): Message {
   const context = { ...locale, checkedAtMs }
   const { fields, actions, omitted } = showFindings(active, context)
   const unknownLines = describeUnknowns(summary, locale)
-  const omittedCount = omitted.length + unknownLines.slice(mostUnknownLines).length
+
   const card: Message = {
     title: fill(words.title, { cluster, count: describeCount(summary, locale) }),
-    state: stateOf(summary),
+    state: chooseState(summary),
     fields: [
       ...fields,
       ...unknownLines.slice(0, mostUnknownLines).map((value) => ({ name: `❔ ${words.unknown}`, value })),
@@ -100,13 +108,18 @@ export function healthCard(summary: Summary, locale: Locale): Message {
     ],
     actions: actions.slice(0, mostButtons),
   }
+
   const sentences = describeCoverage(summary, locale)
+
+  // What does not fit on the card is attached as a file.
+  const omittedCount = omitted.length + unknownLines.slice(mostUnknownLines).length
   if (omittedCount > 0) {
-    const findingLines = active.slice(0, mostLinesInFile).map((one) => describeFinding(one, context))
+    const findingLines = active.slice(0, mostLinesInFile).map((finding) => describeFinding(finding, context))
     card.files = [{ name: 'health.txt', text: plainMoments([...findingLines, ...unknownLines].join('\n')) }]
     sentences.push(fill(words.omitted, { count: omittedCount }))
     if (active.length > mostLinesInFile) sentences.push(fill(words.fileLimit, { count: mostLinesInFile }))
   }
+
   if (sentences.length > 0) card.text = sentences.join(' ')
   return card
 }
@@ -116,11 +129,12 @@ export function checkCard(whole: Summary, check: Check, locale: Locale): Message
   const words = texts[locale.language]
   const summary: Summary = {
     ...whole,
-    active: whole.active.filter((one) => one.check === check),
-    snoozed: whole.snoozed.filter((one) => one.check === check),
-    unknowns: whole.unknowns.filter((one) => [check.id, 'visibility'].includes(one.check)),
+    active: whole.active.filter((listed) => listed.check === check),
+    snoozed: whole.snoozed.filter((listed) => listed.check === check),
+    unknowns: whole.unknowns.filter((unknown) => [check.id, 'visibility'].includes(unknown.check)),
     guestReadings: check.checkGuests ? whole.guestReadings : [],
   }
+
   const title = fill(words.titleOfCheck, {
     check: check.title[locale.language],
     cluster: whole.cluster,
@@ -128,6 +142,7 @@ export function checkCard(whole: Summary, check: Check, locale: Locale): Message
   })
   const card = { ...healthCard(summary, locale), title }
   if (summary.active.length === 0) return card
+
   const subjects = summary.active.map(({ finding }) => finding.subject).join(',')
   const canBeTyped = subjects.length <= longestSubjectList && /^[\w./,-]+$/.test(subjects)
   const snooze = canBeTyped ? `snooze ${check.id} ${subjects}` : `snooze ${check.id}`
@@ -146,17 +161,23 @@ export function listSubjects(subjects: readonly string[]): string {
 
 /** One line for each reason, missing privileges first. */
 function describeUnknowns({ unknowns }: Summary, { language }: Locale): string[] {
+  const privilegesFirst = [
+    ...unknowns.filter(({ reason }) => reason === 'privilege'),
+    ...unknowns.filter(({ reason }) => reason !== 'privilege'),
+  ]
+
   const byReason = new Map<string, Summary['unknowns']>()
-  for (const one of unknowns.toSorted((a, b) => Number(b.reason === 'privilege') - Number(a.reason === 'privilege'))) {
-    const reason = fill(texts[language].reasons[one.reason], { detail: one.detail })
+  for (const unknown of privilegesFirst) {
+    const reason = fill(texts[language].reasons[unknown.reason], { detail: unknown.detail })
     if (!byReason.has(reason)) byReason.set(reason, [])
-    byReason.get(reason)!.push(one)
+    byReason.get(reason)!.push(unknown)
   }
+
   return [...byReason].map(([reason, group]) => {
-    const titles = checks
-      .filter(({ id }) => group.some(({ check }) => check === id))
-      .map(({ title }) => title[language])
-    return `${titles.join(', ')} (${listSubjects(group.map(({ subject }) => subject))}): ${reason}`
+    const affectedChecks = checks.filter(({ id }) => group.some(({ check }) => check === id))
+    const titles = affectedChecks.map(({ title }) => title[language])
+    const subjects = listSubjects(group.map(({ subject }) => subject))
+    return `${titles.join(', ')} (${subjects}): ${reason}`
   })
 }
 
@@ -175,18 +196,16 @@ function describeCoverage({ guestReadings, checkedAtMs }: Summary, locale: Local
   const words = texts[locale.language]
   const olderTimes = guestReadings.map(({ readAtMs }) => readAtMs).filter((readAtMs) => readAtMs < checkedAtMs)
   if (olderTimes.length === 0) return []
+
   const earlierTimes = olderTimes.filter((readAtMs) => readAtMs > 0)
   const neverCount = olderTimes.length - earlierTimes.length
-  const sentences = [
-    fill(words.coverage, { nowCount: guestReadings.length - olderTimes.length, count: guestReadings.length }),
-  ]
-  if (earlierTimes.length > 0)
-    sentences.push(
-      fill(words.coverageEarlier, {
-        count: earlierTimes.length,
-        time: moment(Math.min(...new Set(earlierTimes)), locale),
-      }),
-    )
+  const nowCount = guestReadings.length - olderTimes.length
+
+  const sentences = [fill(words.coverage, { nowCount, count: guestReadings.length })]
+  if (earlierTimes.length > 0) {
+    const oldestMs = Math.min(...new Set(earlierTimes))
+    sentences.push(fill(words.coverageEarlier, { count: earlierTimes.length, time: moment(oldestMs, locale) }))
+  }
   if (neverCount > 0) sentences.push(fill(words.coverageNever, { count: neverCount }))
   return sentences
 }

@@ -11,6 +11,7 @@ import { backupKinds } from '../backup-kinds.ts'
 import { type Check, daySeconds, type Finding, finding, quote, type Result } from '../check.ts'
 import { hasPrivilege, type Unknown, unknown } from '../unknown.ts'
 
+/** Finds guests whose newest backup is missing, old or damaged, and backups that have failed. */
 export const backups: Check = {
   id: 'backups',
   title: { en: 'Backups', es: 'Respaldos' },
@@ -24,8 +25,11 @@ export const backups: Check = {
       services.volumes(cluster).permissions(),
       proxmox.permissions(),
     ])
+
     const newestByVmid = new Map<number, Backup>()
-    for (const backup of list.backups) if (!newestByVmid.has(backup.vmid)) newestByVmid.set(backup.vmid, backup)
+    for (const backup of list.backups) {
+      if (!newestByVmid.has(backup.vmid)) newestByVmid.set(backup.vmid, backup)
+    }
     const failureByVmid = new Map(failures.ofGuests.map((failure) => [failure.vmid, failure]))
     const seesAllStorages = hasPrivilege(readPermissions, '/storage/{storage}', 'Datastore.Audit')
     const backupStorages = resources.storages.filter(({ content }) => content.includes('backup'))
@@ -37,19 +41,23 @@ export const backups: Check = {
         failure: failureByVmid.get(vmid),
         maxAgeDays: maxBackupAgeDays(guest, jobs, nowSeconds),
       }
-      const found = judge(guest, facts, nowSeconds)
+      const found = judgeBackups(guest, facts, nowSeconds)
       if (!found) return []
+
       const storages = backupStorages.filter((storage) => storage.node === node)
       const unseen = findUnseenBackups(guest, storages, list.unread, permissions)
       for (const { storage, nodes = [node] } of list.disabled) {
         if (nodes.includes(node)) unseen.push(unknown('disabled-storage', vmid, storage))
       }
       if (!seesAllStorages) unseen.push(unknown('privilege', vmid, 'Datastore.Audit (/storage)'))
+
       // The failure of a task is certain. That a backup is missing is not, while some are out of sight.
       if (unseen.length > 0 && found.kind !== backupKinds.failed.id) return unseen
-      if (lock || storages.length === 0 || !onlineNodes.includes(node)) return [found]
-      return [{ ...found, fix: `backup run ${vmid}` }]
+
+      const canBackUpNow = !lock && storages.length > 0 && onlineNodes.includes(node)
+      return canBackUpNow ? [{ ...found, fix: `backup run ${vmid}` }] : [found]
     }
+
     return [
       ...resources.guests.filter(({ template }) => !template).flatMap(checkGuest),
       ...failures.ofJobs.map(({ node, upid, starttime, exit = '' }) =>
@@ -67,13 +75,21 @@ interface BackupFacts {
   maxAgeDays: number
 }
 
-function judge(guest: Guest, { newest, failure, maxAgeDays }: BackupFacts, nowSeconds: number): Finding | undefined {
+function judgeBackups(
+  guest: Guest,
+  { newest, failure, maxAgeDays }: BackupFacts,
+  nowSeconds: number,
+): Finding | undefined {
   const { vmid, name } = guest
   const values = { guest: guestTitle(guest), name }
-  if (failure && failure.atSeconds >= (newest?.madeAt ?? 0))
+
+  const hasLastAttemptFailed = failure !== undefined && failure.atSeconds >= (newest?.madeAt ?? 0)
+  if (hasLastAttemptFailed) {
     return finding(backupKinds.failed, vmid, { ...values, atSeconds: failure.atSeconds, error: quote(failure.error) })
+  }
   if (!newest) return finding(backupKinds.missing, vmid, values)
   if (newest.isDamaged) return finding(backupKinds.damaged, vmid, values)
+
   const days = Math.floor((nowSeconds - newest.madeAt) / daySeconds)
   return days >= maxAgeDays ? finding(backupKinds.old, vmid, { ...values, days }) : undefined
 }
