@@ -44,6 +44,7 @@ export default defineCommand({
     const { args, asker, say, services } = context
     const incident = await findIncident(context, args.incident)
     const reader = readerOf(services.words, services.access, asker)
+
     const exported =
       args.format === 'json'
         ? exportedAs(`${incident.id}.json`, asJson(incident, reader))
@@ -55,50 +56,56 @@ export default defineCommand({
 /** One JSON document, with one line for each entry of the timeline. */
 function asJson(incident: Incident, reader: Reader): string[] {
   const { timeline, version: _, alerts: __, alertedAt: ___, ...about } = incident
+
   // `troubles` and `alone` are former names that scripts may still read.
   const affected = incident.affected.map((guest) => (guest.haState === undefined ? { ...guest, alone: true } : guest))
-  const whole = {
+  const summary = {
     ...about,
     affected,
     troubles: incident.problems,
     title: plainMoments(titleOf(incident, reader)),
     ...timesOf(incident),
   }
-  const lines = timeline.map(({ at, event, act, told }) =>
-    JSON.stringify({ at, ...(event && { event }), ...(act && { act }), ...(told && { told }) }),
-  )
-  return [
-    `${JSON.stringify(whole).slice(0, -1)},"timeline":[`,
-    ...lines.map((line, i) => line + (i < lines.length - 1 ? ',' : '')),
-    ']}',
-  ]
+
+  // The summary loses its closing brace, so that the timeline becomes its last member.
+  const firstLine = `${JSON.stringify(summary).slice(0, -1)},"timeline":[`
+  const entryLines = timeline.map(({ at, event, act, told }, index) => {
+    const separator = index < timeline.length - 1 ? ',' : ''
+    return JSON.stringify({ at, event, act, told }) + separator
+  })
+  return [firstLine, ...entryLines, ']}']
 }
 
 function asMarkdown(incident: Incident, reader: Reader): string[] {
   const { fields, severities, states, timeline } = reader.words.incidents
   const { mtta, mttr } = timesOf(incident)
-  const when = (at: string) => formatTime(Date.parse(at), reader, 'second')
-  const row = (cells: string[]) => `| ${cells.map(cell).join(' | ')} |`
-  const items: [string, string | undefined][] = [
-    [fields.cluster, incident.cluster],
-    [fields.severity, severities[incident.severity]],
-    [fields.state, states[incident.state]],
-    [fields.since, when(incident.openedAt)],
-    [fields.mtta, mtta === undefined ? undefined : formatDuration(mtta)],
-    [fields.mttr, mttr === undefined ? undefined : formatDuration(mttr)],
+  const formatMoment = (at: string) => formatTime(Date.parse(at), reader, 'second')
+
+  const lines = [
+    `# ${incident.id}: ${escapeMarkdown(titleOf(incident, reader))}`,
+    listItem(fields.cluster, incident.cluster),
+    listItem(fields.severity, severities[incident.severity]),
+    listItem(fields.state, states[incident.state]),
+    listItem(fields.since, formatMoment(incident.openedAt)),
   ]
-  return [
-    `# ${incident.id}: ${cell(titleOf(incident, reader))}`,
-    ...items.flatMap(([name, value]) => (value === undefined ? [] : [`- ${name}: ${cell(value)}`])),
-    row([timeline.time, timeline.event]),
-    '| --- | --- |',
-    ...incident.timeline.map((entry) => row([when(entry.at), entryText(entry, incident, reader)])),
-    ...(incident.left ? [fill(timeline.omitted, { count: incident.left })] : []),
-  ]
+  if (mtta !== undefined) lines.push(listItem(fields.mtta, formatDuration(mtta)))
+  if (mttr !== undefined) lines.push(listItem(fields.mttr, formatDuration(mttr)))
+
+  lines.push(tableRow([timeline.time, timeline.event]), '| --- | --- |')
+  for (const entry of incident.timeline) {
+    lines.push(tableRow([formatMoment(entry.at), entryText(entry, incident, reader)]))
+  }
+  if (incident.left) lines.push(fill(timeline.omitted, { count: incident.left }))
+
+  return lines
 }
 
-/** Escapes a text for one cell of a Markdown table. */
-const cell = (text: string): string =>
+const listItem = (name: string, value: string): string => `- ${name}: ${escapeMarkdown(value)}`
+
+const tableRow = (cells: string[]): string => `| ${cells.map(escapeMarkdown).join(' | ')} |`
+
+/** Makes a text fit for one cell of a Markdown table: one line, without markup, and not too long. */
+const escapeMarkdown = (text: string): string =>
   plainMoments(text)
     .replace(/\s+/g, ' ')
     .replace(/[\\|`<>[\]*_]/g, '\\$&')

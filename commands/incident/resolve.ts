@@ -45,16 +45,19 @@ export default defineCommand({
     const incident = await findIncidentToChange(context, args.incident)
     const reader = readerOf(services.words, services.access, asker)
     const { fields, resolveBroken } = reader.words.incidents
-    return act({
+
+    const plan: Parameters<typeof act>[0] = {
       title: say('title', { title: titleOf(incident, reader) }),
       shows: [{ name: fields.state, value: describeState(incident, reader) }],
-      ...(isBroken(incident) ? { risk: 'endangers', warnings: [resolveBroken], state: incident.problems.length } : {}),
       explain: explainButton('resolve', reader),
       async act(once) {
         const action = { kind: 'resolve', by: asker.identity, once, text: args.why } as const
         const changed = await changeIncident(incident.id, action, { target: channel }, asker, services)
         return { title: titleOf(changed, reader), text: describeState(changed, reader), incident: changed.id }
       },
-    })
+    }
+
+    if (!isBroken(incident)) return act(plan)
+    return act({ ...plan, risk: 'endangers', warnings: [resolveBroken], state: incident.problems.length })
   },
 })

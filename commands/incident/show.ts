@@ -39,8 +39,9 @@ export default defineCommand({
     const { args, asker, services } = context
     const incident = await findIncident(context, args.incident)
     const reader = readerOf(services.words, services.access, asker)
-    const { time, event, omitted } = reader.words.incidents.timeline
     const { actions: _, event: __, ...card } = incidentCard(incident, reader)
+
+    const { time, event, omitted } = reader.words.incidents.timeline
     const timesMs = incident.timeline.map(({ at }) => Date.parse(at))
     const times = timeCells(timesMs, asker, 'second')
     const rows: (string | Cell)[][] = incident.timeline.map((entry, i) => [
@@ -48,6 +49,7 @@ export default defineCommand({
       entryText(entry, incident, reader),
     ])
     if (incident.left) rows.push(['', fill(omitted, { count: incident.left })])
+
     return answer({ ...card, table: tableOf([time, event], rows) })
   },
 })

@@ -58,13 +58,18 @@ export function cephOutlook(incident: Incident, reader: Reader): IncidentOutlook
   const commands = [{ line: 'ceph status', label: texts.statusButton }]
   const [worst, ...others] = openEvents(incident)
   if (!worst) return { broken: '', next: '', action: '', commands }
+
   const sentences = others.slice(0, mostSentences).map((event) => `${eventText(event, incident, reader)}.`)
   if (others.length > mostSentences) sentences.push(`(+${others.length - mostSentences})`)
+
   const degradedTime = describeDegradedTime(incident, reader)
-  if (degradedTime && worst.kind !== 'ceph.unavailable')
+  if (degradedTime && worst.kind !== 'ceph.unavailable') {
     sentences.push(`${texts.lines['ceph.recovered']}.`, degradedTime)
+  }
+
   const fullAtMs = worst.values?.fullAtMs
   if (fullAtMs) sentences.push(fill(texts.fullOn, { day: formatDay(Number(fullAtMs), reader) }))
+
   const { next, action } = texts.advice[worst.kind as ProblemKind]
   return { broken: sentences.join(' '), next, action: fill(action, valuesOf(worst, incident, reader)), commands }
 }

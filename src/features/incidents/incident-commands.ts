@@ -1,3 +1,4 @@
+/** What the `incident` commands and the buttons of an incident share: finding an incident, and changing it. */
 import type { CommandWords, Explanation, PlanContext } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
 import { fill, type Locale } from '../../core/language.ts'
@@ -19,7 +20,8 @@ const isOpen = ({ state }: Incident) => state !== 'resolved'
 /** The newest incidents of the command's cluster, or of all, as far as the person may see them. */
 export async function visibleIncidents(context: Context, { live = false } = {}): Promise<Incident[]> {
   const { services, cluster } = context
-  const filter = { live, most: mostSearched, ...(cluster === '' ? {} : { cluster }) }
+  const inAnyCluster = { live, most: mostSearched }
+  const filter = cluster === '' ? inAnyCluster : { ...inAnyCluster, cluster }
   return onlyVisible(context, await services.incidents.list(filter))
 }
 
@@ -31,28 +33,32 @@ async function onlyVisible({ services, asker, channel }: Context, incidents: Inc
 }
 
 /**
- * Finds an incident by its id or the beginning of it. Without an id: the newest open one, else the newest.
+ * Finds an incident by its id or the beginning of it. Without an id it takes the newest open one, or else the newest.
  * @throws Refused `unknown-incident`
  */
 export async function findIncident(context: Context, given: string | undefined): Promise<Incident> {
-  const found = given === undefined ? await visibleIncidents(context) : await incidentsWithId(context, given)
-  const incident = given === undefined ? (found.find(isOpen) ?? found[0]) : found.length === 1 ? found[0] : undefined
+  const incident = given === undefined ? await findNewest(context) : await findById(context, given)
   if (!incident) throw new Refused('unknown-incident', { given: given ?? '' })
   return incident
 }
 
-async function incidentsWithId(context: Context, given: string): Promise<Incident[]> {
+async function findNewest(context: Context): Promise<Incident | undefined> {
+  const incidents = await visibleIncidents(context)
+  return incidents.find(isOpen) ?? incidents[0]
+}
+
+/** People may leave out the `i-` and the end of an id, as long as only one incident fits. */
+async function findById(context: Context, given: string): Promise<Incident | undefined> {
   const { incidents } = context.services
-  const id = given
-    .trim()
-    .toLowerCase()
-    .replace(/^(?!i-)/, 'i-')
-  const exact = await incidents.get(id)
-  const all = exact ? [exact] : await incidents.list({ most: mostSearched })
-  return onlyVisible(
-    context,
-    all.filter((incident) => incident.id.startsWith(id)),
-  )
+  const typed = given.trim().toLowerCase()
+  const idPrefix = typed.startsWith('i-') ? typed : `i-${typed}`
+
+  const exact = await incidents.get(idPrefix)
+  const candidates = exact ? [exact] : await incidents.list({ most: mostSearched })
+  const matches = candidates.filter(({ id }) => id.startsWith(idPrefix))
+
+  const visible = await onlyVisible(context, matches)
+  return visible.length === 1 ? visible[0] : undefined
 }
 
 /**
@@ -67,6 +73,7 @@ export async function findIncidentToChange(context: Context, given: string | und
     throw new Refused('which-incident', { ids: ids.join(', '), command: path, newest: ids[0]! })
   }
   const incident = open[0] ?? (await findIncident(context, given))
+
   const { identity, language } = asker
   const place = { cluster: incident.cluster, channel }
   const role = await services.access.roleOf(identity, place)
@@ -88,14 +95,16 @@ export async function changeIncident(
   const result = await incidents.act(id, action, where)
   if (result.done) return result.incident
   if (result.why === 'unknown') throw new Refused('unknown-incident', { given: id })
+
   const { nameOf } = readerOf(words, access, locale)
-  const when = (at: string) => moment(Date.parse(at), locale)
+  const formatTime = (at: string) => moment(Date.parse(at), locale)
   const { ack, resolved, lastAt } = result.incident
   if (result.why === 'acknowledged' && ack) {
-    const values = { incident: id, who: nameOf(ack.by), at: when(ack.at), until: when(ack.until) }
+    const values = { incident: id, who: nameOf(ack.by), at: formatTime(ack.at), until: formatTime(ack.until) }
     throw new Refused('already-acknowledged', values)
   }
-  const at = when(resolved?.at ?? lastAt)
+
+  const at = formatTime(resolved?.at ?? lastAt)
   if (resolved?.by === undefined) throw new Refused('incident-over', { incident: id, at })
   throw new Refused('already-resolved', { incident: id, who: nameOf(resolved.by), at })
 }

@@ -11,16 +11,20 @@ type Guest = HaSite['guests'][number]
 export function outlookNode({ nodes, entries, manager }: HaSite, name: string): OutlookNode {
   // In the first seconds after its start, the status of an online node is `unknown`.
   if (nodes.some((node) => node.name === name && node.status !== 'offline')) return { name, state: 'online' }
-  const isManager = entries.some(({ type, node }) => type === 'master' && node === name)
-  const offlineSeconds = secondsSinceSeen(entries, name)
-  return {
+
+  const outlook: OutlookNode = {
     name,
     state: manager?.nodes[name] === 'fence' ? 'fencing' : 'offline',
     isOff: manager?.lrms[name]?.mode === 'shutdown',
-    ...(offlineSeconds === undefined ? {} : { offlineSeconds }),
-    // Once another node has taken over, nothing tells which node had it.
-    ...(isManager ? { isManager } : {}),
   }
+
+  const offlineSeconds = secondsSinceSeen(entries, name)
+  if (offlineSeconds !== undefined) outlook.offlineSeconds = offlineSeconds
+
+  // Once another node has taken over as HA master, nothing tells which node was it before.
+  const isManager = entries.some(({ type, node }) => type === 'master' && node === name)
+  if (isManager) outlook.isManager = true
+  return outlook
 }
 
 /** Each node's HA service writes the time every few seconds; the newest of the others is "now" on the cluster's clock. */
@@ -28,10 +32,10 @@ function secondsSinceSeen(entries: HaSite['entries'], name: string): number | un
   const times = entries.flatMap(({ type, node, timestamp }) =>
     (type === 'lrm' || type === 'master') && timestamp !== undefined ? [{ node, timestamp }] : [],
   )
-  const own = times.filter(({ node }) => node === name).map(({ timestamp }) => timestamp)
-  const others = times.filter(({ node }) => node !== name).map(({ timestamp }) => timestamp)
-  if (own.length === 0 || others.length === 0) return undefined
-  return Math.max(0, Math.max(...others) - Math.max(...own))
+  const ofNode = times.filter(({ node }) => node === name).map(({ timestamp }) => timestamp)
+  const ofOthers = times.filter(({ node }) => node !== name).map(({ timestamp }) => timestamp)
+  if (ofNode.length === 0 || ofOthers.length === 0) return undefined
+  return Math.max(0, Math.max(...ofOthers) - Math.max(...ofNode))
 }
 
 /** @param running as its own node says; the cluster's list lags behind by up to a minute */
@@ -41,7 +45,8 @@ export function outlookGuest(
   running: boolean | undefined = isRunning(guest),
 ): OutlookGuest {
   const sid = sidOf(guest)
-  const haState = haStateOf(site, sid)
+  const haState = findHaState(site, sid)
+
   const outlook: OutlookGuest = { guest: sid, running }
   if (guest.name) outlook.name = guest.name
   if (haState) outlook.haState = haState
@@ -59,10 +64,11 @@ function waitsForMaintenance(site: HaSite, guest: Guest): boolean {
 const isRunning = ({ status }: Guest): boolean | undefined => (status === 'unknown' ? undefined : status !== 'stopped')
 
 /** A guest that HA is to keep stopped counts as `stopped`, whatever HA does with it at the moment. */
-function haStateOf({ managed, entries }: HaSite, sid: string): string | undefined {
-  const wanted = managed.find((one) => one.sid === sid)?.state
+function findHaState({ managed, entries }: HaSite, sid: string): string | undefined {
+  const wanted = managed.find((resource) => resource.sid === sid)?.state
   if (wanted === undefined || wanted === 'ignored') return undefined
-  const entry = entries.find((one) => one.type === 'service' && one.sid === sid)
+
+  const entry = entries.find((status) => status.type === 'service' && status.sid === sid)
   const state = entry?.crmState ?? entry?.state ?? 'started'
   if (state === 'error') return state
   if (wanted === 'stopped' || wanted === 'disabled') return 'stopped'
@@ -82,10 +88,13 @@ export function outlookCluster({ entries }: HaSite): Pick<OutlookFacts, 'hasQuor
  * and so are their names; the cluster's list forgets both.
  */
 export function outlookGuestsOfNode(site: HaSite, node: OutlookNode, incidents: readonly Incident[]): OutlookGuest[] {
-  const affected = incidents.filter((one) => one.node === node.name || isOutage(one)).flatMap((one) => one.affected)
+  const affected = incidents
+    .filter((incident) => incident.node === node.name || isOutage(incident))
+    .flatMap((incident) => incident.affected)
   const names = new Map(affected.filter(({ isDeleted }) => !isDeleted).map(({ guest, name }) => [guest, name]))
   const missed = new Set(affected.filter(({ state }) => state === 'down').map(({ guest }) => guest))
   const isListReliable = node.state === 'online' || affected.length === 0
+
   return site.guests
     .filter((guest) => guest.node === node.name && !guest.template)
     .map((guest) => ({ ...outlookGuest(site, guest), isListed: isListReliable && guest.status !== 'stopped' }))

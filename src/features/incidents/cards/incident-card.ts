@@ -1,3 +1,4 @@
+import { asDetail } from '../../../core/cards/marks.ts'
 import { fill } from '../../../core/language.ts'
 import { type Action, type Field, type Message, runAction, type State } from '../../../core/message.ts'
 import { formatDuration } from '../../../core/time.ts'
@@ -17,26 +18,23 @@ import {
   type Reader,
   when,
 } from './incident-lines.ts'
-import { type IncidentOutlook, nodeOf, outlookOf } from './incident-outlook.ts'
+import { describeFailedNode, describeIncidentOutlook, type IncidentOutlook } from './incident-outlook.ts'
 
 /** The card of an incident as it is now: what is broken, what happens next, what to do, and buttons for what can be done. */
 export function incidentCard(incident: Incident, reader: Reader): Message {
+  const card: Message = { title: titleOf(incident, reader), state: stateOf(incident) }
   const event = mainEvent(incident)
-  const card: Message = {
-    title: titleOf(incident, reader),
-    state: stateOf(incident),
-    ...(event ? eventOf(event) : {}),
-  }
+  if (event) Object.assign(card, eventOf(event))
   if (incident.isNotice) return card
-  const outlook = incident.state === 'resolved' ? undefined : outlookOf(incident, reader)
+
+  card.incident = incident.id
+  const outlook = incident.state === 'resolved' ? undefined : describeIncidentOutlook(incident, reader)
   const text = outlook ? openText(incident, outlook, reader) : resolvedText(incident, reader)
-  return {
-    ...card,
-    incident: incident.id,
-    ...(text === '' ? {} : { text }),
-    fields: fieldsOf(incident, outlook, reader),
-    ...(outlook ? { actions: actionsOf(incident, outlook, reader) } : {}),
-  }
+  if (text !== '') card.text = text
+
+  card.fields = listFields(incident, outlook, reader)
+  if (outlook) card.actions = listActions(incident, outlook, reader)
+  return card
 }
 
 /** The card of a single event that belongs to no incident. */
@@ -48,28 +46,39 @@ export const eventCard = (event: IncidentEvent, reader: Reader): Message => ({
 
 /** What and on what: `Node pve1 offline: 1 VM affected, 1 recovered`. */
 export function titleOf(incident: Incident, reader: Reader): string {
-  const { more, resolvedTitle, outage, node: titles } = reader.words.incidents
-  const { affected, timeline, left = 0, node, cluster } = incident
+  const { more } = reader.words.incidents
   const event = mainEvent(incident)
   const line = event ? eventText(event, incident, reader) : incident.subject
+
   if (incident.isNotice) {
-    const others = timeline.length + left - 1
-    return others > 0 ? fill(more.others, { line, count: others }) : line
+    const { timeline, left: omittedEntries = 0 } = incident
+    const otherEvents = timeline.length + omittedEntries - 1
+    return otherEvents > 0 ? fill(more.others, { line, count: otherEvents }) : line
   }
   if (isCephIncident(incident)) return cephTitle(incident, reader)
-  const isNodeLost = event?.kind === 'node.lost'
-  if (incident.state === 'resolved') {
-    const offline = isNodeLost ? durationOf(incident, `node ${node}`) : undefined
-    if (offline !== undefined) return fill(titles.resolved, { node, time: offline })
-    const time = durationOf(incident, 'quorum')
-    return time === undefined ? fill(resolvedTitle, { line }) : fill(outage.resolved, { cluster, time })
-  }
-  if (isNodeLost) return nodeTitle(incident, line, reader)
+  if (incident.state === 'resolved') return resolvedTitle(incident, line, reader)
+  if (event?.kind === 'node.lost') return nodeTitle(incident, line, reader)
   if (isOutage(incident)) return outageTitle(incident, reader)
+
   const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
-  if (backups.length > 0)
+  if (backups.length > 0) {
     return fill(more.backups, { guests: listNames(backups.map(guestTitle), reader), node: event?.node })
-  return affected.length > 1 ? `${line}: ${countGuests(affected, reader)}` : line
+  }
+  return incident.affected.length > 1 ? `${line}: ${countGuests(incident.affected, reader)}` : line
+}
+
+function resolvedTitle(incident: Incident, line: string, reader: Reader): string {
+  const texts = reader.words.incidents
+  const { node, cluster } = incident
+
+  if (mainEvent(incident)?.kind === 'node.lost') {
+    const timeOffline = formatProblemDuration(incident, `node ${node}`)
+    if (timeOffline !== undefined) return fill(texts.node.resolved, { node, time: timeOffline })
+  }
+
+  const timeWithoutQuorum = formatProblemDuration(incident, 'quorum')
+  if (timeWithoutQuorum !== undefined) return fill(texts.outage.resolved, { cluster, time: timeWithoutQuorum })
+  return fill(texts.resolvedTitle, { line })
 }
 
 /** The event that says what state the cluster of an outage is in now. */
@@ -87,27 +96,29 @@ function outageTitle(incident: Incident, reader: Reader): string {
   return `${line}; ${fill(reader.words.incidents.node.affected, { guests: countGuests(down, reader) })}`
 }
 
-function nodeTitle(incident: Incident, offline: string, reader: Reader): string {
+function nodeTitle(incident: Incident, offlineTitle: string, reader: Reader): string {
   const { node: titles } = reader.words.incidents
   const down = guestsStillDown(incident)
   const guests = countGuests(down, reader)
-  if (nodeOf(incident).state === 'online') {
+
+  if (describeFailedNode(incident).state === 'online') {
     const online = fill(titles.online, { node: incident.node })
     const template = down.some(({ stopped }) => stopped) ? titles.stopped : titles.notRunning
     return down.length === 0 ? online : `${online}: ${fill(template, { guests })}`
   }
-  const recovered = incident.affected.filter(({ state }) => state === 'running').length
-  const counts = [
-    ...(down.length > 0 ? [fill(titles.affected, { guests })] : []),
-    ...(recovered > 0 ? [fill(titles.recovered, { count: recovered })] : []),
-  ]
-  return counts.length === 0 ? offline : `${offline}: ${counts.join(', ')}`
+
+  const recoveredCount = incident.affected.filter(({ state }) => state === 'running').length
+  const counts: string[] = []
+  if (down.length > 0) counts.push(fill(titles.affected, { guests }))
+  if (recoveredCount > 0) counts.push(fill(titles.recovered, { count: recoveredCount }))
+  return counts.length === 0 ? offlineTitle : `${offlineTitle}: ${counts.join(', ')}`
 }
 
-/** How long a problem lasted, over all the times that it returned; undefined: it goes on, or there was none. */
-function durationOf({ timeline, problems }: Incident, problemKey: string): string | undefined {
+/** How long a problem lasted, over all the times that it returned. Only a problem that has ended has a duration. */
+function formatProblemDuration({ timeline, problems }: Incident, problemKey: string): string | undefined {
   const periods = problems.filter(({ key }) => key === problemKey)
   if (periods.length === 0 || periods.some(isActive)) return undefined
+
   let totalMs = 0
   for (const { kind, at, over = at } of periods) {
     const since = timeline.find(({ event }) => event?.kind === kind && event.at === at)?.event?.since
@@ -120,30 +131,34 @@ function countGuests(guests: readonly Affected[], { words }: Reader): string {
   const { vm, ct, guests: mixed } = words.incidents.counts
   const types = new Set(guests.map(({ guest }) => guest.split(':')[0]))
   const count = guests.length
-  return fill(types.size > 1 ? mixed : plural(types.has('ct') ? ct : vm, count), { count })
+  if (types.size > 1) return fill(mixed, { count })
+  return fill(plural(types.has('ct') ? ct : vm, count), { count })
 }
 
 export function stateOf({ state, severity, isNotice, staleSince, problems }: Incident): State {
   if (isNotice) return 'info'
   if (state === 'resolved') return 'ok'
   if (staleSince !== undefined) return 'stale'
+
   // An acknowledgement repairs nothing, so it does not count here. With degraded data everything still runs.
   const hasFailure = problems.some((problem) => isActive(problem) && problem.kind !== 'ceph.degraded')
   return severity === 'critical' && hasFailure ? 'failed' : 'warning'
 }
 
 function openText(incident: Incident, { broken }: IncidentOutlook, reader: Reader): string {
-  const { stale, byHand, beyond } = reader.words.incidents
+  const texts = reader.words.incidents
   const { staleSince, problems, timeline } = incident
+
+  const sentences: (string | undefined)[] = []
+  if (staleSince) sentences.push(fill(texts.stale, { since: when(staleSince, reader) }))
+  sentences.push(broken, causeText(explainedEvent(incident), reader))
+
   const unpredicted = timeline.find(({ event }) => event?.beyond)?.event?.beyond
-  const isByHand = problems.some((problem) => problem.byHand && isActive(problem))
-  const sentences = [
-    staleSince && fill(stale, { since: when(staleSince, reader) }),
-    broken,
-    causeText(explainedEvent(incident), reader),
-    unpredicted && fill(beyond[unpredicted.why], unpredicted),
-    isByHand && byHand,
-  ]
+  if (unpredicted) sentences.push(fill(texts.beyond[unpredicted.why], unpredicted))
+
+  const mustBeResolvedByHand = problems.some((problem) => problem.byHand && isActive(problem))
+  if (mustBeResolvedByHand) sentences.push(texts.byHand)
+
   return sentences.filter(Boolean).join(' ')
 }
 
@@ -156,26 +171,36 @@ function explainedEvent(incident: Incident): IncidentEvent | undefined {
 
 const mostDowntimes = 12
 
-/** Downtimes, and how soon somebody acknowledged the incident. */
 function resolvedText(incident: Incident, reader: Reader): string {
-  const { downtimes, ackedAfter, moreGuests } = reader.words.incidents
-  const { affected, timeline } = incident
-  const times = affected
-    .filter(({ state, downSeconds }) => state === 'running' && downSeconds !== undefined)
-    .toSorted((a, b) => b.downSeconds! - a.downSeconds!)
-    .map((guest) => `${nameOf(guest)} ${formatDuration(guest.downSeconds!)}`)
-  const rest = times.splice(mostDowntimes).length
-  if (rest > 0) times.push(fill(moreGuests, { count: rest }))
-  const { mtta } = timesOf(incident)
-  // The time is that of the first acknowledgement, so its person is named and not one who took over later.
-  const who = timeline.find(({ act }) => act?.kind === 'ack')?.act?.by
   const sentences = [
     describeOutcome(incident, reader),
     describeDegradedTime(incident, reader),
-    times.length > 0 && fill(downtimes, { guests: times.join(', ') }),
-    mtta !== undefined && who && fill(ackedAfter, { time: formatDuration(mtta), who: reader.nameOf(who) }),
+    describeDowntimes(incident, reader),
+    describeFirstAck(incident, reader),
   ]
   return sentences.filter(Boolean).join(' ')
+}
+
+function describeDowntimes({ affected }: Incident, { words }: Reader): string {
+  const longestFirst = affected
+    .filter(({ state, downSeconds }) => state === 'running' && downSeconds !== undefined)
+    .toSorted((a, b) => b.downSeconds! - a.downSeconds!)
+  if (longestFirst.length === 0) return ''
+
+  const parts = longestFirst
+    .slice(0, mostDowntimes)
+    .map((guest) => `${nameOf(guest)} ${formatDuration(guest.downSeconds!)}`)
+  const omittedCount = longestFirst.length - parts.length
+  if (omittedCount > 0) parts.push(fill(words.incidents.moreGuests, { count: omittedCount }))
+  return fill(words.incidents.downtimes, { guests: parts.join(', ') })
+}
+
+/** The time is that of the first acknowledgement, so its person is named and not one who took over later. */
+function describeFirstAck(incident: Incident, reader: Reader): string {
+  const { mtta } = timesOf(incident)
+  const person = incident.timeline.find(({ act }) => act?.kind === 'ack')?.act?.by
+  if (mtta === undefined || !person) return ''
+  return fill(reader.words.incidents.ackedAfter, { time: formatDuration(mtta), who: reader.nameOf(person) })
 }
 
 /** Guests are named, because an incident knows only its own: others may be down for another reason. */
@@ -185,6 +210,7 @@ function describeOutcome(incident: Incident, reader: Reader): string {
   const down = guestsStillDown(incident)
   if (down.length > 0) return fill(leftDown, { guests: listNames(down.map(nameOf), reader) })
   if (!followsGuests(incident)) return ''
+
   const running = affected.filter(({ state }) => state === 'running')
   const stopped = affected.filter(({ state, isDeleted }) => state === 'off' && !isDeleted)
   const deleted = affected.filter(({ isDeleted }) => isDeleted)
@@ -214,28 +240,35 @@ export const acknowledgedAnswer = (incident: Incident, reader: Reader): Message 
   incident: incident.id,
 })
 
-/** @param outlook undefined: the incident is resolved */
-function fieldsOf(incident: Incident, outlook: IncidentOutlook | undefined, reader: Reader): Field[] {
-  const { incidents, ha } = reader.words
-  const { fields, announced: plain, announcedWhy } = incidents
-  const { announced, previous, cluster } = incident
-  const maintenance =
-    announced &&
-    fill(announced.why === undefined ? plain : announcedWhy, { ...announced, until: when(announced.until, reader) })
-  const all = [
-    { name: fields.failedBackups, value: describeFailedBackups(incident, reader) },
-    { name: ha.outlook.labels.next, value: outlook?.next },
-    { name: ha.outlook.labels.action, value: outlook?.action },
-    { name: fields.state, value: describeState(incident, reader), isDetail: incident.state === 'open' },
-    { name: fields.announced, value: maintenance },
-    { name: fields.told, value: notificationsText(incident, reader), isDetail: true },
-    { name: fields.previous, value: outlook && previous && `\`incident show ${previous}\``, isDetail: true },
-    { name: fields.cluster, value: outlook && cluster, isDetail: true },
-  ]
-  return all.flatMap(({ name, value, isDetail }): Field[] => {
-    if (!value) return []
-    return isDetail ? [{ name, value, weight: 'detail' }] : [{ name, value }]
-  })
+/** A resolved incident has no outlook. Fields without a value are left out. */
+function listFields(incident: Incident, outlook: IncidentOutlook | undefined, reader: Reader): Field[] {
+  const labels = reader.words.incidents.fields
+  const outlookLabels = reader.words.ha.outlook.labels
+
+  const fields: Field[] = [{ name: labels.failedBackups, value: describeFailedBackups(incident, reader) }]
+  if (outlook) {
+    fields.push({ name: outlookLabels.next, value: outlook.next })
+    fields.push({ name: outlookLabels.action, value: outlook.action })
+  }
+
+  const state = { name: labels.state, value: describeState(incident, reader) }
+  fields.push(incident.state === 'open' ? asDetail(state) : state)
+  fields.push({ name: labels.announced, value: describeMaintenance(incident, reader) })
+  fields.push(asDetail({ name: labels.told, value: notificationsText(incident, reader) }))
+
+  if (outlook) {
+    const { previous, cluster } = incident
+    if (previous) fields.push(asDetail({ name: labels.previous, value: `\`incident show ${previous}\`` }))
+    fields.push(asDetail({ name: labels.cluster, value: cluster }))
+  }
+  return fields.filter(({ value }) => value)
+}
+
+function describeMaintenance({ announced: window }: Incident, reader: Reader): string {
+  if (!window) return ''
+  const texts = reader.words.incidents
+  const template = window.why === undefined ? texts.announced : texts.announcedWhy
+  return fill(template, { ...window, until: when(window.until, reader) })
 }
 
 const mostNotified = 6
@@ -256,27 +289,24 @@ function notificationsText({ timeline }: Incident, reader: Reader): string {
 /** Seconds from the creation of the incident until it was acknowledged (MTTA) and resolved (MTTR). */
 export function timesOf({ learntAt, firstAckAt, resolved }: Incident): { mtta?: number; mttr?: number } {
   const secondsUntil = (at: string) => Math.max(0, Math.round((Date.parse(at) - Date.parse(learntAt)) / 1000))
-  return {
-    ...(firstAckAt === undefined ? {} : { mtta: secondsUntil(firstAckAt) }),
-    ...(resolved === undefined ? {} : { mttr: secondsUntil(resolved.at) }),
-  }
+
+  const times: { mtta?: number; mttr?: number } = {}
+  if (firstAckAt !== undefined) times.mtta = secondsUntil(firstAckAt)
+  if (resolved !== undefined) times.mttr = secondsUntil(resolved.at)
+  return times
 }
 
-/** More commands than this stand in the text alone. */
+/** Further commands get no button, and only stand in the text. */
 const mostCommands = 5
 
 export const takeOverAction = runAction('incident take')
 
-function actionsOf(
-  { state }: Incident,
-  { commands }: IncidentOutlook,
-  { words: { actions, incidents } }: Reader,
-): Action[] {
-  return [
-    ...(state === 'open' ? [{ id: 'ack', label: actions.ack, style: 'primary' } as const] : []),
-    ...commands.slice(0, mostCommands).map(({ line, label }) => ({ id: runAction(line), label })),
-    { id: 'note', label: actions.note },
-    { id: 'resolve', label: actions.resolve },
-    ...(state === 'acknowledged' ? [{ id: takeOverAction, label: incidents.takeOver }] : []),
-  ]
+function listActions({ state }: Incident, { commands }: IncidentOutlook, { words }: Reader): Action[] {
+  const actions: Action[] = []
+  if (state === 'open') actions.push({ id: 'ack', label: words.actions.ack, style: 'primary' })
+  for (const { line, label } of commands.slice(0, mostCommands)) actions.push({ id: runAction(line), label })
+  actions.push({ id: 'note', label: words.actions.note })
+  actions.push({ id: 'resolve', label: words.actions.resolve })
+  if (state === 'acknowledged') actions.push({ id: takeOverAction, label: words.incidents.takeOver })
+  return actions
 }

@@ -11,7 +11,7 @@ import { changeIncident } from '../incident-commands.ts'
 import { type Incident, isBroken, type PersonAction } from '../incidents.ts'
 import { takeOverAction, titleOf } from './incident-card.ts'
 import { readerOf } from './incident-lines.ts'
-import { outlookOf } from './incident-outlook.ts'
+import { describeIncidentOutlook } from './incident-outlook.ts'
 import { askToResolve, closeQuestion, isResolveQuestion } from './resolve-question.ts'
 
 /** The form field with the text of a note. */
@@ -26,8 +26,8 @@ export function channelsOf(
   incident: string,
   posts: readonly Target[],
 ): Target[] {
-  const isOwnPage = card.startsWith(`${incident}.`) && card.endsWith(`.${identity.replace(':', '.')}`)
-  return isOwnPage ? [target, ...posts] : [target]
+  const isOwnDirectMessage = card.startsWith(`${incident}.`) && card.endsWith(`.${identity.replace(':', '.')}`)
+  return isOwnDirectMessage ? [target, ...posts] : [target]
 }
 
 /** Handles the buttons of an incident's card. The result is not answered: the card itself changes in every channel. */
@@ -35,23 +35,28 @@ export const incidentClicks: CardClicks = async (clicked, locale, services) => {
   const { card, action, identity, event, target, values } = clicked
   const incident = await services.incidents.ofCard(card)
   if (!incident) return undefined
+
   const { id } = incident
   const isTakeOver = action === takeOverAction
   const command = isTakeOver ? undefined : lineOfAction(action)
   const change = async (what: Pick<PersonAction, 'kind'> & { text?: string }) => {
     await changeIncident(id, { ...what, by: identity, once: event } as PersonAction, { target, card }, locale, services)
   }
+
   return {
-    line: command ?? `${commandOf(action)} ${id}`,
+    line: command ?? `${toCommandPath(action)} ${id}`,
     isRepeatable: command !== undefined,
     async take() {
       await checkRole(clicked, incident, locale, services)
-      if (isResolveQuestion(clicked))
+      if (isResolveQuestion(clicked)) {
         return answerQuestion(clicked, () => change({ kind: 'resolve' }), locale, services)
+      }
+
       const isOffered = command === undefined || isCommandOffered(command, incident, locale, services)
       if (!isOffered || isDoubleClickOnNextButton(incident, clicked, services.oncall.now())) {
         throw new Refused('card-changed', { incident: id })
       }
+
       if (command !== undefined) return runCommand(command, clicked, incident, locale, services)
       if (isTakeOver) return change({ kind: 'take' })
       const text = values?.[noteField]?.trim()
@@ -70,7 +75,7 @@ export const incidentClicks: CardClicks = async (clicked, locale, services) => {
   }
 }
 
-const commandOf = (action: Click['action']): string => lineOfAction(action) ?? `incident ${action}`
+const toCommandPath = (action: Click['action']): string => lineOfAction(action) ?? `incident ${action}`
 
 /** A VMID on the card means the guest that had it when the incident learnt of it, in the cluster of the incident. */
 function runCommand(
@@ -81,6 +86,7 @@ function runCommand(
   services: DispatchServices,
 ): Promise<void> {
   const line = services.clusterNames.length > 1 ? `${command} cluster:${cluster}` : command
+
   const isSubject = (name: string): boolean => name.endsWith(`:${command.split(' ').at(-1)}`)
   const downSince = affected.find(({ guest }) => isSubject(guest))?.downSince
   const seenAt = downSince ?? problems.findLast(({ key }) => isSubject(key))?.at ?? openedAt
@@ -98,6 +104,7 @@ async function answerQuestion(
   const { acts, resolveCancelled } = services.words[locale.language].incidents
   if (action === 'cancel') return closeQuestion(clicked, resolveCancelled, locale, services)
   if (action !== 'confirm') throw new Refused('not-a-decision')
+
   await resolve()
   const who = readerOf(services.words, services.access, locale).nameOf(identity)
   await closeQuestion(clicked, fill(acts.resolve, { who }), locale, services)
@@ -117,12 +124,12 @@ async function checkRole(clicked: Click, incident: Incident, { language }: Local
   const roles = await rolesFor(clicked, incident, services)
   if (roles.some(isOperator)) return
   const place = { cluster: incident.cluster, channel: target }
-  requireRole(roles[0], { command: commandOf(action), needs: 'operator', identity, place, language }, services)
+  requireRole(roles[0], { command: toCommandPath(action), needs: 'operator', identity, place, language }, services)
 }
 
 /** Whether the card still suggests this command. */
 function isCommandOffered(command: string, incident: Incident, locale: Locale, services: DispatchServices): boolean {
-  const { commands } = outlookOf(incident, readerOf(services.words, services.access, locale))
+  const { commands } = describeIncidentOutlook(incident, readerOf(services.words, services.access, locale))
   return incident.state !== 'resolved' && commands.some(({ line }) => line === command)
 }
 
@@ -147,14 +154,15 @@ type NoteClick = Pick<Click, 'card' | 'identity' | 'target' | 'locales'>
 export type NoteForm = (click: NoteClick) => Promise<OpenForm | undefined>
 
 /**
- * The dialog that asks for the text of a note. Undefined: there is no such incident, or the person may not write notes; the
- * click is then handled like any other, and its answer says why.
+ * The dialog that asks for the text of a note. There is none if the incident is unknown or the person may not write notes.
+ * The click is then handled like any other, and its answer says why.
  */
 export async function noteForm(click: NoteClick, services: DispatchServices): Promise<OpenForm | undefined> {
   const { access, incidents, words } = services
   const { card } = click
   const incident = await incidents.ofCard(card)
   if (!incident || !(await rolesFor(click, incident, services)).some(isOperator)) return undefined
+
   const locale = await localeOf(click, services)
   const { incidents: say, actions } = words[locale.language]
   const title = titleOf(incident, readerOf(words, access, locale))

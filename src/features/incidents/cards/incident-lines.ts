@@ -1,3 +1,4 @@
+/** Puts the entries of an incident's timeline into words, as lines in its thread and as parts of its card. */
 import { fill, type Language, type Locale, type Values } from '../../../core/language.ts'
 import type { Message, State } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
@@ -47,11 +48,11 @@ export function threadLines(
 ): { line: number; message: Message; order: number }[] {
   const numbers = [...new Set(entries.map(({ line }) => line))]
   return numbers.flatMap((line) => {
-    const all = incident.timeline.filter((entry) => entry.line === line)
-    const newest = all.at(-1)
+    const onLine = incident.timeline.filter((entry) => entry.line === line)
+    const newest = onLine.at(-1)
     // The card of a notice already shows its first event.
     if (!newest || (incident.isNotice && newest.seq === 1)) return []
-    return [{ line, message: lineMessage(incident, all, reader), order: newest.seq }]
+    return [{ line, message: lineMessage(incident, onLine, reader), order: newest.seq }]
   })
 }
 
@@ -59,10 +60,12 @@ function lineMessage(incident: Incident, entries: readonly Entry[], reader: Read
   const { beyond, moreGuests } = reader.words.incidents
   const first = entries[0]!
   const { event } = first
+
   const message: Message = { title: entryText(first, incident, reader), state: event ? lineState(event) : 'info' }
   if (!incident.isNotice) message.incident = incident.id
   if (!event) return message
   Object.assign(message, eventOf(event))
+
   const count = entries.at(-1)?.crowd ?? 1
   if (count > 1) {
     message.title = manyText(event, count, incident, reader)
@@ -71,6 +74,7 @@ function lineMessage(incident: Incident, entries: readonly Entry[], reader: Read
     if (count > mostLogged) message.log.push(fill(moreGuests, { count: count - mostLogged }))
     return message
   }
+
   const unpredicted = event.beyond && fill(beyond[event.beyond.why], event.beyond)
   const text = [unpredicted, causeText(event, reader)].filter(Boolean).join(' ')
   if (text !== '') message.text = text
@@ -82,17 +86,16 @@ function lineMessage(incident: Incident, entries: readonly Entry[], reader: Read
 export const causeText = (event: IncidentEvent | undefined, { words }: Reader): string | undefined =>
   (words.incidents.causes as Record<string, string>)[event?.cause ?? '']
 
-/** Whether the event ends a problem. */
-const isGood = ({ kind }: IncidentEvent) =>
+const endsProblem = ({ kind }: IncidentEvent) =>
   kind.startsWith('ceph.') || /\.(back|running|seen|armed|error-cleared|off)$/.test(kind)
 
 function lineState(event: IncidentEvent): State {
-  if (event.severity === 'info') return isGood(event) ? 'ok' : 'info'
+  if (event.severity === 'info') return endsProblem(event) ? 'ok' : 'info'
   return event.severity === 'critical' ? 'failed' : 'warning'
 }
 
 /** Kinds that the contract of `Message.event` does not include; messages have only a text for them. */
-const wordsOnly: ReadonlySet<string> = new Set([
+const textOnlyKinds: ReadonlySet<string> = new Set([
   'guest.running',
   'guest.unmanaged',
   'lrm.back',
@@ -105,7 +108,7 @@ const wordsOnly: ReadonlySet<string> = new Set([
 /** `Message.event`, as the contract defines it. */
 export function eventOf(event: IncidentEvent): Pick<Message, 'event'> {
   const { kind, cluster, severity, node, guest, from, to, at } = event
-  if (wordsOnly.has(kind)) return {}
+  if (textOnlyKinds.has(kind)) return {}
   const fields = Object.entries({ severity, node, guest, from, to, at }).filter(([, value]) => value !== undefined)
   return { event: { kind, cluster, ...Object.fromEntries(fields) } }
 }
@@ -120,14 +123,15 @@ export function entryText({ event, act, told }: Entry, incident: Incident, reade
 /** What an event says in words. The incident names the guests, and the node to which one fails back. */
 export function eventText(event: IncidentEvent, incident: Pick<Incident, 'node' | 'affected'>, reader: Reader): string {
   const { more } = reader.words.incidents
-  const line = fill(templateOf(event, incident, reader.words), valuesOf(event, incident, reader))
+  const line = fill(chooseTemplate(event, incident, reader.words), valuesOf(event, incident, reader))
+
   const { downSeconds, uncertaintySeconds } = event
   if (downSeconds === undefined) return line
   const template = uncertaintySeconds === undefined ? more.down : more.downAbout
   return fill(template, { line, down: formatDuration(downSeconds), uncertainty: uncertaintySeconds })
 }
 
-function templateOf(
+function chooseTemplate(
   { kind, planned, cause, values, to, guest }: IncidentEvent,
   { node }: Pick<Incident, 'node'>,
   { incidents }: Words,
@@ -149,7 +153,7 @@ const textsFor = (kind: string, { lines }: Words['incidents']): readonly string[
 export function valuesOf(event: IncidentEvent, { affected }: Pick<Incident, 'affected'>, { words }: Reader): Values {
   const { unknown } = words.say
   const { node, guest, from, to, storage, cluster, values = {} } = event
-  const name = affected.find((one) => one.guest === guest)?.name ?? values.name
+  const name = affected.find((entry) => entry.guest === guest)?.name ?? values.name
   return {
     type: '',
     ...values,

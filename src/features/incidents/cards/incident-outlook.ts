@@ -1,3 +1,4 @@
+/** Writes the outlook on the card of an open incident: what is broken, what happens next, and what people should do. */
 import { describeOutlook, type OutlookNode } from '../../../cluster/ha/prediction/outlook.ts'
 import { fill } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
@@ -14,15 +15,16 @@ export interface IncidentOutlook {
   broken: string
   /** What happens next by itself, and when. */
   next: string
+  /** What people should do. */
   action: string
   /** Commands that do what `action` says, each with the label of its button. */
   commands: { line: string; label: string }[]
 }
 
-/** What is broken, what happens next and what to do, as far as the incident shows. */
-export function outlookOf(incident: Incident, reader: Reader): IncidentOutlook {
+export function describeIncidentOutlook(incident: Incident, reader: Reader): IncidentOutlook {
   if (isCephIncident(incident)) return cephOutlook(incident, reader)
   if (isOutage(incident)) return outageOutlook(incident, reader)
+
   // A node that was removed from the cluster cannot be powered on.
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed')
   const isNodeLost = mainEvent(incident)?.kind === 'node.lost' && !isRemoved
@@ -37,22 +39,27 @@ const nodeStates = {
 } as const
 
 /** The state of the failed node after the newest event about it. */
-export function nodeOf(incident: Incident): OutlookNode {
+export function describeFailedNode(incident: Incident): OutlookNode {
   const { node, timeline, overdue } = incident
   const lost = mainEvent(incident)
   const newest = timeline.findLast(({ event }) => event && event.node === node && event.kind in nodeStates)?.event
   const state = nodeStates[newest?.kind as keyof typeof nodeStates] ?? 'offline'
+
   const seconds = lost && newest ? Math.round((Date.parse(newest.at) - Date.parse(lost.at)) / 1000) : 0
   // A node that was shut down gives its HA lock back, which saves the minute that fencing waits for it.
-  const offlineSeconds = overdue ? Number.POSITIVE_INFINITY : seconds + (lost?.planned ? 60 : 0)
-  return { name: node!, state, offlineSeconds, isOff: lost?.planned === true }
+  const wasShutDown = lost?.planned === true
+  const savedSeconds = wasShutDown ? 60 : 0
+  const offlineSeconds = overdue ? Number.POSITIVE_INFINITY : seconds + savedSeconds
+
+  return { name: node!, state, offlineSeconds, isOff: wasShutDown }
 }
 
 function nodeOutlook(incident: Incident, reader: Reader): IncidentOutlook {
   const { incidents, ha } = reader.words
-  const node = nodeOf(incident)
+  const node = describeFailedNode(incident)
   const isOnline = node.state === 'online'
   const outlook = guestsOutlook(incident, isOnline ? [] : [node], reader)
+
   // What HA does next depends on quorum, which another incident is about.
   if (incident.staleSince !== undefined) return { ...outlook, next: '', action: ha.outlook.restoreQuorum }
   const isAllRunning = isOnline && guestsStillDown(incident).length === 0
@@ -62,33 +69,51 @@ function nodeOutlook(incident: Incident, reader: Reader): IncidentOutlook {
 /** For a cluster with quorum: the outlook of each offline node, and of each node with guests that are down. */
 function guestsOutlook(incident: Incident, offline: readonly OutlookNode[], reader: Reader): IncidentOutlook {
   const { incidents, ha } = reader.words
-  const nodeNameOf = ({ node, from }: Affected): string => node ?? from ?? ''
-  const isOffline = (guest: Affected): boolean => offline.some(({ name }) => name === nodeNameOf(guest))
-  const mayStartAtBoot = (guest: Affected): boolean => !isOffline(guest) && !guest.haState && !guest.stopped
+  const isOnOfflineNode = (guest: Affected) => offline.some(({ name }) => name === lastKnownNode(guest))
+  const mayStartAtBoot = (guest: Affected) => !isOnOfflineNode(guest) && !guest.haState && !guest.stopped
+
   const down = guestsStillDown(incident)
-  // If the node to which a guest went has failed as well, the incident of that node says what happens next.
-  const waiting = down.filter((guest) => !mayStartAtBoot(guest) && (isOffline(guest) || isKnownStopped(guest)))
-  const names = new Set([...offline.map(({ name }) => name), ...waiting.map(nodeNameOf)])
-  const outlooks = [...names].map((name) => {
-    const node: OutlookNode = offline.find((one) => one.name === name) ?? { name, state: 'online', isBack: true }
-    const guests = waiting.filter((guest) => nodeNameOf(guest) === name).map((guest) => ({ ...guest, running: false }))
-    return describeOutlook({ node, guests, hasQuorum: true, manualPowerNodes: incident.manualPowerNodes }, reader)
-  })
-  const actions = outlooks.map(({ action }) => action).filter((action) => action !== ha.outlook.nothingToDo)
   const starting = down.filter(mayStartAtBoot)
-  const otherwise = starting.length > 0 ? incidents.waitForBoot : ha.outlook.nothingToDo
+  // If the node to which a guest went has failed as well, the incident of that node says what happens next.
+  const waiting = down.filter((guest) => !mayStartAtBoot(guest) && (isOnOfflineNode(guest) || isKnownStopped(guest)))
+  const outlooks = describeNodes(offline, waiting, incident, reader)
+
+  const actions = outlooks.map(({ action }) => action).filter((action) => action !== ha.outlook.nothingToDo)
+  const defaultAction = starting.length > 0 ? incidents.waitForBoot : ha.outlook.nothingToDo
   return {
     broken: describeGuests(incident, reader),
     next: joinSentences([...outlooks.map(({ next }) => next), aboutGuests(incidents.startsAtBoot, starting, reader)]),
-    action: joinSentences(actions) || otherwise,
+    action: joinSentences(actions) || defaultAction,
     commands: outlooks.flatMap(({ commands }) => commands).flatMap((line) => buttonFor(line, incident, reader)),
   }
 }
 
+function describeNodes(
+  offline: readonly OutlookNode[],
+  waiting: readonly Affected[],
+  incident: Incident,
+  reader: Reader,
+) {
+  const nodeNames = new Set([...offline.map(({ name }) => name), ...waiting.map(lastKnownNode)])
+
+  return [...nodeNames].map((name) => {
+    const offlineNode = offline.find((node) => node.name === name)
+    const node: OutlookNode = offlineNode ?? { name, state: 'online', isBack: true }
+    const guests = waiting
+      .filter((guest) => lastKnownNode(guest) === name)
+      .map((guest) => ({ ...guest, running: false }))
+    return describeOutlook({ node, guests, hasQuorum: true, manualPowerNodes: incident.manualPowerNodes }, reader)
+  })
+}
+
+const lastKnownNode = ({ node, from }: Affected): string => node ?? from ?? ''
+
 function outageOutlook(incident: Incident, reader: Reader): IncidentOutlook {
   if (hasProblem(incident, 'unseen')) return unseenOutlook(incident, reader)
+
   const missing = (incident.outage?.nodes ?? []).filter(({ answers }) => !answers).map(({ name }) => name)
   if (hasProblem(incident, 'quorum')) return lostQuorumOutlook(incident, missing, reader)
+
   const offline = missing.map((name): OutlookNode => ({ name, state: 'offline' }))
   return guestsOutlook(incident, offline, reader)
 }
@@ -97,8 +122,11 @@ function outageOutlook(incident: Incident, reader: Reader): IncidentOutlook {
 function unseenOutlook(incident: Incident, reader: Reader): IncidentOutlook {
   const { advice, refusals, outage } = reader.words.incidents
   const { next, action } = advice['cluster.unseen']
-  const refusal = (refusals as Record<string, string>)[newestEvent(incident, 'cluster.unseen')?.cause ?? '']
+
+  const cause = newestEvent(incident, 'cluster.unseen')?.cause ?? ''
+  const refusal = (refusals as Record<string, string>)[cause]
   if (refusal !== undefined) return { broken: '', next, action: refusal, commands: [] }
+
   const nodes = (incident.outage?.nodes ?? []).map(({ name }) => name)
   const reset = hasProblem(incident, 'quorum') ? findResetNodes(incident) : []
   const broken = joinSentences([
@@ -112,30 +140,34 @@ function unseenOutlook(incident: Incident, reader: Reader): IncidentOutlook {
 function lostQuorumOutlook(incident: Incident, missing: readonly string[], reader: Reader): IncidentOutlook {
   const { advice, outage } = reader.words.incidents
   const { resetting = [], isSplit = false } = incident.outage ?? {}
+  const broken = joinSentences([
+    aboutNodes(outage.missing, missing, reader),
+    isSplit && outage.split,
+    aboutNodes(outage.reset, findResetNodes(incident), reader),
+    describeGuests(incident, reader),
+  ])
+
+  // A node that runs HA guests resets itself when it has no quorum, which stops all its guests.
   const endangered = incident.affected.filter(({ state, node = '' }) => state === 'running' && resetting.includes(node))
-  const manual = missing.filter((node) => incident.manualPowerNodes?.includes(node))
-  const lines = missing.filter((node) => !manual.includes(node)).map((node) => `node wake ${node}`)
-  if (missing.length > 0) lines.push(`node recover ${missing[0]}`)
+  const next = joinSentences([
+    aboutNodes(outage.resetting, resetting, reader),
+    aboutGuests(outage.willStop, endangered, reader),
+    advice['quorum.lost'].next,
+  ])
+
+  const manualPowerNodes = missing.filter((node) => incident.manualPowerNodes?.includes(node))
   const action = joinSentences([
     isSplit && outage.repairNetwork,
     aboutNodes(outage.check, missing, reader),
-    aboutNodes(outage.byHand, manual, reader),
+    aboutNodes(outage.byHand, manualPowerNodes, reader),
   ])
-  return {
-    broken: joinSentences([
-      aboutNodes(outage.missing, missing, reader),
-      isSplit && outage.split,
-      aboutNodes(outage.reset, findResetNodes(incident), reader),
-      describeGuests(incident, reader),
-    ]),
-    next: joinSentences([
-      aboutNodes(outage.resetting, resetting, reader),
-      aboutGuests(outage.willStop, endangered, reader),
-      advice['quorum.lost'].next,
-    ]),
-    action: action || advice['quorum.lost'].action,
-    commands: lines.flatMap((line) => buttonFor(line, incident, reader)),
-  }
+
+  const wakeableNodes = missing.filter((node) => !manualPowerNodes.includes(node))
+  const lines = wakeableNodes.map((node) => `node wake ${node}`)
+  if (missing.length > 0) lines.push(`node recover ${missing[0]}`)
+  const commands = lines.flatMap((line) => buttonFor(line, incident, reader))
+
+  return { broken, next, action: action || advice['quorum.lost'].action, commands }
 }
 
 /** A sentence about some nodes; empty if there are none. */
@@ -149,20 +181,24 @@ function buttonFor(line: string, { affected }: Incident, { words }: Reader): Inc
   if (verb === 'wake') return [{ line, label: fill(powerOn, { node: subject }) }]
   if (verb === 'recover') return [{ line, label: fill(staysDown, { node: subject }) }]
   if (verb !== 'start') return []
-  const guest = `${type}:${subject}`
-  return [{ line, label: fill(start, { guest: nameOf(affected.find((one) => one.guest === guest) ?? { guest }) }) }]
+
+  const sid = `${type}:${subject}`
+  const guest = affected.find((candidate) => candidate.guest === sid) ?? { guest: sid }
+  return [{ line, label: fill(start, { guest: nameOf(guest) }) }]
 }
 
-/** For incidents that are not about a failed node: by the kind of their first event. */
+/** An incident that is not about a failed node gets the standard advice for the kind of its first event. */
 function adviceFor(incident: Incident, reader: Reader): IncidentOutlook {
   const event = mainEvent(incident)
   const advice = (reader.words.incidents.advice as Record<string, { next: string; action: string }>)[incident.kind]
   if (!event || !advice) return { broken: '', next: '', action: '', commands: [] }
+
   const values = valuesOf(event, incident, reader)
-  const commands = failedBackupsOf(incident).map((one) => ({
-    line: `backup run ${one.guest.split(':')[1]}`,
-    label: fill(reader.words.incidents.backUp, { guest: nameOf(one) }),
+  const commands = failedBackupsOf(incident).map((backup) => ({
+    line: `backup run ${backup.guest.split(':')[1]}`,
+    label: fill(reader.words.incidents.backUp, { guest: nameOf(backup) }),
   }))
+
   // The title names only the first of several guests.
   const isSeveral = incident.affected.length > 1 && commands.length === 0
   const broken = isSeveral ? aboutGuests(reader.words.incidents.affected, incident.affected, reader) : ''
