@@ -144,18 +144,22 @@ export default defineCommand({
     const { args, say, services, asker } = context
     const { when, notice, window, tz = asker.tz } = args
     const words = services.words[asker.language]
+
     if (args.node === undefined || when === undefined) {
       const nameOf = (identity: string) => services.access.nameOf(identity)
       return answer(schedulesCard(await services.drills.schedules(context.cluster), { ...asker, words, nameOf }))
     }
+
     const { order, plan, otherNode, storages } = await planTypedDrill({ ...args, node: args.node }, context)
     const { node } = order
     const noticeMs = notices[notice] * minuteMs
     const withinMs = windows[window] * minuteMs
     const { pattern, next } = readTimes({ node, when, tz, noticeMs })
-    const lasting = plan.checks.filter(({ code }) => !temporary.includes(code))
-    const failure = describeFailure(lasting, order, words)
+
+    const lastingChecks = plan.checks.filter(({ code }) => !temporary.includes(code))
+    const failure = describeFailure(lastingChecks, order, words)
     if (failure) throw new Refused('checks-failed', failure)
+
     const approved = effectsOf(plan)
     const texts = words.ha.drill.schedule
     return run(drillSchedule.job({ order, when, pattern, tz, noticeMs, withinMs, approved }), {
@@ -167,7 +171,7 @@ export default defineCommand({
         { name: texts.notice, value: formatDuration(noticeMs / 1000) },
         { name: texts.canWait, value: formatDuration(withinMs / 1000) },
       ],
-      warnings: [...describeChecks(lasting, 'warn', order, words), say('lasts')],
+      warnings: [...describeChecks(lastingChecks, 'warn', order, words), say('lasts')],
       explain: { shell: shellCommands(order, storages), clicks: [say('clicks', { node })] },
       state: approved,
     })
@@ -177,6 +181,7 @@ export default defineCommand({
 /** The cron pattern of a typed time, and its next three runs. */
 function readTimes({ node, when, tz, noticeMs }: { node: string; when: string; tz: string; noticeMs: number }) {
   if (!isTimeZone(tz)) throw new Refused('no-zone', { given: tz, node, when })
+
   const pattern = cronOf(when)
   const next: number[] = []
   while (pattern !== undefined && next.length < 3) {
@@ -184,6 +189,7 @@ function readTimes({ node, when, tz, noticeMs }: { node: string; when: string; t
     if (at === undefined) break
     next.push(at)
   }
+
   const [first, second] = next
   if (pattern === undefined || first === undefined) throw new Refused('no-time', { given: when, node })
   if (second !== undefined && second - first < minIntervalMs) throw new Refused('too-often', { given: when, node })

@@ -54,29 +54,32 @@ export default defineCommand({
   async plan({ asker, say, services: { oncall } }) {
     const { plan } = oncall
     const now = oncall.now()
-    const when = (at: number) => moment(at, asker)
+    const formatTime = (at: number) => moment(at, asker)
+
     const swaps = (await oncall.swaps()).filter(({ until }) => until > now)
     const windows = (await oncall.windows()).filter(({ until }) => until > now)
     const chain = chainAt(now, plan, swaps)
     const quiet = quietUntil(now, plan)
     const turn = plan.rotation && turnAt(now, plan.rotation, plan.tz)
+
     const swapped = swaps.map(({ person, from, until }) =>
-      say('swap', { person, from: when(from), until: when(until) }),
+      say('swap', { person, from: formatTime(from), until: formatTime(until) }),
     )
     const maintenance = windows.map(({ id, node, cluster, until }) =>
-      say('window', { id, what: node ?? cluster, until: when(until) }),
+      say('window', { id, what: node ?? cluster, until: formatTime(until) }),
     )
+
     const fields = [
       { name: say('chain'), value: chain.join(' → ') },
-      { name: say('until'), value: turn ? when(turn.until) : '' },
+      { name: say('until'), value: turn ? formatTime(turn.until) : '' },
       { name: say('swaps'), value: swapped.join('\n') },
       { name: say('windows'), value: maintenance.join('\n') },
-      { name: say('hours'), value: quiet === undefined ? '' : say('quiet', { until: when(quiet) }) },
+      { name: say('hours'), value: quiet === undefined ? '' : say('quiet', { until: formatTime(quiet) }) },
     ]
-    return answer({
-      title: chain[0] === undefined ? say('nobody') : say('title', { person: chain[0] }),
-      ...(chain.length === 0 ? { text: say('configure') } : {}),
-      fields: fields.filter(({ value }) => value !== ''),
-    })
+    const filledFields = fields.filter(({ value }) => value !== '')
+
+    const [person] = chain
+    if (person === undefined) return answer({ title: say('nobody'), text: say('configure'), fields: filledFields })
+    return answer({ title: say('title', { person }), fields: filledFields })
   },
 })

@@ -13,17 +13,22 @@ export const resumeUpdateClicks =
   async (clicked, _locale, services) => {
     if (clicked.action !== 'retry') return undefined
     const job = await services.jobs.ofCard(clicked.card)
-    const record = job?.worker === 'node-update' && (await runs.record(job.id))
+    if (job?.worker !== 'node-update') return undefined
+    const record = await runs.record(job.id)
     if (!record) return undefined
+
     const { card, path, values, line, cluster, target, thread, language, tz, run = 0 } = record
-    const asked = { card, path, values, line, cluster, target, language, tz, ...(thread && { thread }) }
-    const order = { ...asked, run: run + 1, requester: clicked.identity, askedAt: clicked.at ?? services.now() }
+    const original = { card, path, values, line, cluster, target, language, tz }
+    const inPlace = thread ? { ...original, thread } : original
+    const order = { ...inPlace, run: run + 1, requester: clicked.identity, askedAt: clicked.at ?? services.now() }
+
     return {
       line,
       isRepeatable: true,
       async take() {
         if (job.state !== 'failed') throw new Refused('decide-again', { line })
-        await followPlan({ order, plan: await planOrder(order, services) }, services)
+        const plan = await planOrder(order, services)
+        await followPlan({ order, plan }, services)
       },
     }
   }

@@ -115,13 +115,13 @@ export const isTooLate = ({ withinMs }: DrillSchedule, at: number, now: number):
   now > at + withinMs + graceMs
 
 /** A run may be announced up to this moment, so that people have at least half of the promised time to cancel it. */
-const lastAnnouncementOf = ({ noticeMs }: DrillSchedule, at: number): number =>
+const announcementDeadline = ({ noticeMs }: DrillSchedule, at: number): number =>
   at - noticeMs + Math.min(graceMs, noticeMs / 2)
 
 export const wasAnnouncedInTime = (schedule: DrillSchedule, { at, announcedAt }: ScheduledRun): boolean =>
-  announcedAt !== undefined && announcedAt <= lastAnnouncementOf(schedule, at)
+  announcedAt !== undefined && announcedAt <= announcementDeadline(schedule, at)
 
-/** The first run after `after`. Undefined: the schedule ends before it, or the cron pattern is not valid. */
+/** The first run after `after`. There is none if the schedule ends before it, or if the cron pattern is not valid. */
 export function nextRunAfter(
   { pattern, tz, endsAt = Number.POSITIVE_INFINITY }: Pick<DrillSchedule, 'pattern' | 'tz'> & { endsAt?: number },
   after: number,
@@ -134,7 +134,7 @@ export function nextRunAfter(
 const decidedUntil = ({ createdAt, noticeMs, runs }: DrillSchedule): number =>
   Math.max(createdAt + noticeMs, ...runs.filter(({ outcome }) => outcome).map(({ at }) => at))
 
-/** The next run that is still open, perhaps one that is due and waits. Undefined: the schedule has no more runs. */
+/** The next run that is still open, perhaps one that is due and waits, unless the schedule has no more runs. */
 export const nextOpenRun = (schedule: DrillSchedule, now: number): number | undefined =>
   nextRunAfter(schedule, Math.max(decidedUntil(schedule), now - schedule.withinMs - graceMs))
 
@@ -165,14 +165,19 @@ export type ScheduleTask =
  */
 export function findDueTask(schedule: DrillSchedule, now: number): ScheduleTask | undefined {
   const { runs, removedBy, endsAt, noticeMs } = schedule
-  for (const { at, outcome, isDone } of runs) if (outcome && !isDone) return { type: 'carry-out', at, outcome }
+  for (const { at, outcome, isDone } of runs) {
+    if (outcome && !isDone) return { type: 'carry-out', at, outcome }
+  }
+
   // The end of a schedule cancels what was announced.
   const open = removedBy === undefined ? findDueRun(schedule, now) : runs.find(({ outcome }) => !outcome)
   if (open) return { type: 'decide', run: open }
   if (endsAt <= now) return { type: 'end' }
+
   const at = nextRunAfter(schedule, Math.max(now, decidedUntil(schedule)))
-  const isAnnounced = runs.some((run) => run.at === at)
+  if (at === undefined || runs.some((run) => run.at === at)) return undefined
+
   // A run that can no longer be announced in time is skipped when it is due.
-  const isTime = at !== undefined && now >= at - noticeMs && now <= lastAnnouncementOf(schedule, at)
-  return isTime && !isAnnounced ? { type: 'announce', at } : undefined
+  const isTimeToAnnounce = now >= at - noticeMs && now <= announcementDeadline(schedule, at)
+  return isTimeToAnnounce ? { type: 'announce', at } : undefined
 }

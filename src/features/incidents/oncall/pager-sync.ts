@@ -23,7 +23,7 @@ export interface PagerState {
   /** `Incident.alerts` when it was triggered last. */
   alerts: number
   state: 'triggered' | 'acknowledged' | 'resolved'
-  /** How many alerts of its own the pager has for the incident; absent: 1. */
+  /** How many alerts of its own the pager has for the incident. @default 1 */
   keys?: number
 }
 
@@ -36,7 +36,7 @@ interface PagerUpdate {
 }
 
 /**
- * The next action to send to the pager so that it agrees with the incident; undefined: it does. A pager does not ring for
+ * The next action to send to the pager, if it does not agree with the incident. A pager does not ring for
  * additions to an acknowledged alert, so a new problem after an acknowledgement triggers another alert. All of them are
  * resolved together.
  */
@@ -47,6 +47,7 @@ export function pagerDue(
 ): PagerUpdate | undefined {
   const { alerts, state, severity } = incident
   const newest = sent?.keys ?? 1
+
   if (state === 'resolved') {
     if (!sent || sent.state === 'resolved') return undefined
     const all = Array.from({ length: newest }, (_, i) => i + 1)
@@ -56,12 +57,18 @@ export function pagerDue(
     if (sent?.state !== 'triggered') return undefined
     return { action: 'acknowledge', keys: [newest], leaves: { ...sent, state: 'acknowledged' } }
   }
-  if (sent && sent.alerts >= alerts && sent.state !== 'resolved') return undefined
+
+  const isTriggered = sent !== undefined && sent.alerts >= alerts && sent.state !== 'resolved'
+  if (isTriggered) return undefined
+
   const start = escalationStart(incident, context)
   const step = context.plan.policy[severity].find(({ notify }) => notify.includes('pager'))
   if (start === undefined || !step || start + step.afterMs > context.now) return undefined
+
   const key = sent?.state === 'acknowledged' ? newest + 1 : newest
-  return { action: 'trigger', keys: [key], leaves: { alerts, state: 'triggered', ...(key > 1 ? { keys: key } : {}) } }
+  const leaves: PagerState = { alerts, state: 'triggered' }
+  if (key > 1) leaves.keys = key
+  return { action: 'trigger', keys: [key], leaves }
 }
 
 interface Storage {
@@ -82,14 +89,14 @@ interface Options extends Storage {
 }
 
 /** The dedup key of an incident at the pager. New problems after an acknowledgement get the numbers 2, 3… */
-const dedupKeyOf = (id: string, number: number) => `quorum-${id}${number > 1 ? `#${number}` : ''}`
+const makeDedupKey = (id: string, number: number) => `quorum-${id}${number > 1 ? `#${number}` : ''}`
 const dedupKeyPattern = /^quorum-(i-[a-z0-9]+)(?:#(\d+))?$/
 
-const keyOf = (prefix: string, id: string) => `${prefix}:oncall:pager:${id}`
+const redisKey = (prefix: string, id: string) => `${prefix}:oncall:pager:${id}`
 
-/** What the pager knows of an incident; undefined: nothing. */
+/** What the pager knows of an incident, if anything was sent. */
 const loadSent = async ({ redis, prefix, seal }: Storage, id: string): Promise<PagerState | undefined> =>
-  seal.unwrap<PagerState>('pager', id, await redis.get(keyOf(prefix, id)))
+  seal.unwrap<PagerState>('pager', id, await redis.get(redisKey(prefix, id)))
 
 const keepSeconds = 180 * 24 * 3600
 
@@ -111,6 +118,7 @@ export class PagerSync {
       attempts: 100_000,
       backoff: { type: 'pager' },
     })
+
     const work = async (job: Job<{ incident: string }>, token?: string) => {
       try {
         await this.#sendAll(job.data.incident)
@@ -124,7 +132,7 @@ export class PagerSync {
     this.#worker = startQueueWorker('pager', options, work, { concurrency: 10, settings })
   }
 
-  /** Queues a job if the pager does not agree with the incident. True: it agrees. */
+  /** Queues a job if the pager does not agree with the incident. Returns whether it agrees. */
   async update(incident: Incident, context: OncallContext): Promise<boolean> {
     const { id } = incident
     const isInAgreement = pagerDue(incident, await loadSent(this.#options, id), context) === undefined
@@ -138,13 +146,15 @@ export class PagerSync {
       const incident = await incidents.get(id)
       const update = incident && pagerDue(incident, await loadSent(this.#options, id), await context())
       if (!update) return
+
       const { action, keys, leaves } = update
       const record = (result: 'delivered' | 'failed', detail: string) => {
         const once = `pager.${leaves.alerts}.${action}.${result}`
         return incidents.recordNotification(id, { how: 'pager', to: 'pager', result, detail, once })
       }
       const store = (state: PagerState) =>
-        redis.set(keyOf(prefix, id), seal.wrap('pager', id, state), 'EX', keepSeconds)
+        redis.set(redisKey(prefix, id), seal.wrap('pager', id, state), 'EX', keepSeconds)
+
       // If this process is killed after the pager has accepted it, the alert must still be resolved some day.
       if (action === 'trigger') await store({ ...leaves, alerts: leaves.alerts - 1 })
       try {
@@ -156,6 +166,7 @@ export class PagerSync {
         await store(leaves)
         continue
       }
+
       await store(leaves)
       await record('delivered', action)
     }
@@ -165,7 +176,7 @@ export class PagerSync {
     const { id, cluster, severity, openedAt, kind, node, problems } = incident
     return {
       action,
-      dedupKey: dedupKeyOf(id, key),
+      dedupKey: makeDedupKey(id, key),
       summary: `${cluster}: ${plainMoments(titleOf(incident, this.#options.reader))}`,
       source: cluster,
       severity,
@@ -194,6 +205,7 @@ export const applyPagerAction =
     const [, id = '', number = '1'] = dedupKeyPattern.exec(key) ?? []
     const incident = await incidents.get(id)
     if (!incident || incident.state === 'resolved' || at < Date.parse(incident.alertedAt) - clockToleranceMs) return
+
     const newest = (await loadSent(storage, id))?.keys ?? 1
     if (Number(number) !== newest || (kind === 'ack' && incident.state === 'acknowledged')) return
     await incidents.act(id, { kind, by }, {})

@@ -41,20 +41,10 @@ const longestSummary = 1024
  */
 export function pagerClient({ url, key }: { url: string; key: Secret }) {
   return async (event: PagerEvent): Promise<void> => {
-    const { action, dedupKey, summary, ...rest } = event
-    // The summary becomes the title of PagerDuty's incident, by which `readAction` recognises it.
-    const suffix = ` [${dedupKey}]`
-    const payload = { summary: summary.slice(0, longestSummary - suffix.length) + suffix, ...rest }
-    const body = {
-      routing_key: key.reveal(),
-      event_action: action,
-      dedup_key: dedupKey,
-      ...(action === 'trigger' ? { payload, client: 'Quorum' } : {}),
-    }
     const response = await fetch(url, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(body),
+      body: JSON.stringify(buildRequestBody(event, key)),
       redirect: 'error',
       signal: AbortSignal.timeout(timeoutMs),
     }).catch((error: Error) => {
@@ -62,13 +52,24 @@ export function pagerClient({ url, key }: { url: string; key: Secret }) {
     })
     await response.body?.cancel()
     if (response.ok) return
+
     const { status } = response
-    const seconds = Number(response.headers.get('retry-after') ?? Number.NaN)
-    if (status === 429 || status === 408 || status >= 500) {
-      throw new PagerUnavailable(`HTTP ${status}`, seconds >= 0 ? seconds * 1000 : undefined)
-    }
-    throw new PagerRefused(`HTTP ${status}`)
+    const isTemporary = status === 429 || status === 408 || status >= 500
+    if (!isTemporary) throw new PagerRefused(`HTTP ${status}`)
+
+    const retryAfterSeconds = Number(response.headers.get('retry-after') ?? Number.NaN)
+    throw new PagerUnavailable(`HTTP ${status}`, retryAfterSeconds >= 0 ? retryAfterSeconds * 1000 : undefined)
   }
+}
+
+function buildRequestBody({ action, dedupKey, summary, ...details }: PagerEvent, key: Secret): object {
+  const body = { routing_key: key.reveal(), event_action: action, dedup_key: dedupKey }
+  if (action !== 'trigger') return body
+
+  // The summary becomes the title of PagerDuty's incident, by which `readAction` recognises it.
+  const suffix = ` [${dedupKey}]`
+  const payload = { summary: summary.slice(0, longestSummary - suffix.length) + suffix, ...details }
+  return { ...body, payload, client: 'Quorum' }
 }
 
 /** What a person did in the pager. */
@@ -103,6 +104,7 @@ export function pagerHook(
   app.post('/hooks/pager', bodyLimit({ maxSize: mostBytes }), async (c) => {
     const body = await c.req.text()
     if (!isSigned(body, c.req.header('x-pagerduty-signature'), secret)) return c.body(null, 401)
+
     const action = readAction(body)
     if (action) await onAction(action)
     else log.info('a webhook of the pager was ignored: it is no action of a person on an alert of Quorum')
@@ -114,10 +116,12 @@ export function pagerHook(
 function readAction(body: string): PagerUserAction | undefined {
   const parsed = webhook.safeParse(parseJson(body))
   if (!parsed.success) return undefined
+
   const { event_type, occurred_at, agent, data } = parsed.data.event
   const keyInTitle = /\[(quorum-[\w#-]+)\]\s*$/.exec(data.title ?? '')?.[1]
-  const key = [data.incident_key, keyInTitle].find((one) => one?.startsWith('quorum-'))
+  const key = [data.incident_key, keyInTitle].find((candidate) => candidate?.startsWith('quorum-'))
   if (!key) return undefined
+
   const by = `pager:${agent.id.replaceAll(/[^\w.-]/g, '').slice(0, 64)}`
   return { kind: kinds[event_type], key, at: occurred_at, by }
 }

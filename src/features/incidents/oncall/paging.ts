@@ -8,7 +8,7 @@ import { chainAt, quietUntil } from './rotation.ts'
 export interface Page {
   /** Made of incident, alert, step and recipient: the same page always has the same id, and is sent once. */
   id: string
-  /** A name of `people`; absent: the incident's channels. */
+  /** A name of `people`. Without one, the page goes to the incident's channels. */
   person?: string
 }
 
@@ -27,19 +27,23 @@ export async function readOncallContext(oncall: Oncall): Promise<OncallContext> 
 }
 
 /**
- * When the escalation steps of the last alert begin. Undefined: nobody may be notified now, because of a maintenance window
- * or, unless the incident is critical, because of quiet hours. What held the alert back delays all steps. What began later
+ * When the escalation steps of the last alert begin. They do not during a maintenance window, nor during quiet hours
+ * unless the incident is critical. What held the alert back delays all steps. What began later
  * only interrupts them: at its end, the steps that have become due are taken at once.
  */
 export function escalationStart(incident: Incident, { now, plan, windows }: OncallContext): number | undefined {
   if (findMaintenance(incident, windows, now)) return undefined
+
   let start = Date.parse(incident.alertedAt)
   for (const window of windows) {
     const hasHeldBack = window.from <= start && start < window.until && window.until <= now
     if (hasHeldBack && findMaintenance(incident, [window], window.until - 1)) start = window.until
   }
+
   if (incident.severity === 'critical') return start
-  return quietUntil(now, plan) === undefined ? (quietUntil(start, plan) ?? start) : undefined
+  const isQuietNow = quietUntil(now, plan) !== undefined
+  if (isQuietNow) return undefined
+  return quietUntil(start, plan) ?? start
 }
 
 /** Reminders are at least this far apart. */
@@ -53,6 +57,7 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
   const { now, plan, swaps } = context
   const start = incident.state === 'open' ? escalationStart(incident, context) : undefined
   if (start === undefined) return []
+
   const steps = plan.policy[incident.severity]
   const people = chainAt(start, plan, swaps)
   const alert = `${incident.id}.${incident.alerts}`
@@ -70,13 +75,17 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
     const hasCard = incident.alerts === 1 && afterMs === 0
     for (const means of notify) {
       if (means === 'person') pagePerson(i, 0)
-      if (means === 'next') pagePerson(i, ++reached)
+      if (means === 'next') {
+        reached += 1
+        pagePerson(i, reached)
+      }
       if (means === 'channel' && !hasCard) pages.push({ id: `${alert}.${i}.channel` })
     }
   }
 
   const notifiesPeople = steps.some(({ notify }) => notify.includes('person') || notify.includes('next'))
   if (!notifiesPeople) return pages
+
   const lastStepMs = steps.at(-1)!.afterMs
   const everyMs = Math.max(shortestReminderMs, lastStepMs - (steps.at(-2)?.afterMs ?? 0))
   const reminder = Math.floor((now - start - lastStepMs) / everyMs)

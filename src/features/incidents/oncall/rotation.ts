@@ -15,9 +15,10 @@ const localHandoff = (week: number, { handoff }: Turns) =>
 /** Who is on call by the rotation alone, and from when until when. Handoffs keep their local time across daylight saving time. */
 export function turnAt(at: number, turns: Turns, tz: string): { person: string; from: number; until: number } {
   let week = Math.floor((wallOf(at, tz) - localHandoff(0, turns)) / weekMs)
-  const start = (of: number) => instantOf(localHandoff(of, turns), tz)
+  const start = (weekNumber: number) => instantOf(localHandoff(weekNumber, turns), tz)
   while (start(week) > at) week -= 1
   while (start(week + 1) <= at) week += 1
+
   const { everyone } = turns
   const index = ((week % everyone.length) + everyone.length) % everyone.length
   return { person: everyone[index]!, from: start(week), until: start(week + 1) }
@@ -30,7 +31,7 @@ export function startingWith(turns: Turns, at: number, tz: string): Turns {
   return { ...turns, everyone: [...everyone.slice(shift), ...everyone.slice(0, shift)] }
 }
 
-/** The name as the configuration writes it; undefined: nobody in the rotation is called so. */
+/** The name as the configuration writes it, if somebody in the rotation is called so. */
 export const findPerson = (name: string, { rotation }: Pick<OncallPlan, 'rotation'>): string | undefined =>
   rotation?.everyone.find((person) => person.toLowerCase() === name.toLowerCase())
 
@@ -39,6 +40,7 @@ export function chainAt(at: number, plan: Pick<OncallPlan, 'rotation' | 'tz'>, s
   const swap = swaps.findLast(({ from, until }) => from <= at && at < until)
   const { rotation, tz } = plan
   if (!rotation) return swap ? [swap.person] : []
+
   const { everyone } = rotation
   const index = everyone.indexOf(turnAt(at, rotation, tz).person)
   const order = [...everyone.slice(index), ...everyone.slice(0, index)]
@@ -48,11 +50,13 @@ export function chainAt(at: number, plan: Pick<OncallPlan, 'rotation' | 'tz'>, s
 /** The end of the quiet hours if `at` is within them, else undefined. */
 export function quietUntil(at: number, { quiet, tz }: Pick<OncallPlan, 'quiet' | 'tz'>): number | undefined {
   if (!quiet) return undefined
+
   const { fromMinute, toMinute } = quiet
   const minute = minuteOf(at, tz)
   const isWithinOneDay = fromMinute < toMinute
   const isQuiet = isWithinOneDay ? minute >= fromMinute && minute < toMinute : minute >= fromMinute || minute < toMinute
   if (!isQuiet) return undefined
+
   const local = wallOf(at, tz)
   const end = Math.floor(local / dayMs) * dayMs + toMinute * minuteMs
   return instantOf(end > local ? end : end + dayMs, tz)
