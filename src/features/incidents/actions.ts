@@ -16,6 +16,7 @@ export function applyAction(
   { now, samePerson }: { now: number; samePerson(a: Identity, b: Identity): boolean },
 ): ActionResult {
   if (isApplied(incident, action)) return { done: true, incident }
+
   const at = new Date(now).toISOString()
   const { by, once } = action
   const record = (act: Act): Incident => raiseVersion(append(incident, { at, act: { ...act, by, once } }))
@@ -26,10 +27,12 @@ export function applyAction(
     const recorded = record({ kind: 'resolve', text: action.text })
     return { done: true, incident: { ...recorded, state: 'resolved', resolved: { at, by } } }
   }
+
   const { ack, firstAckAt = at } = incident
-  const isValid = incident.state === 'acknowledged' && ack !== undefined && Date.parse(ack.until) > now
-  const colleague = isValid && !samePerson(ack.by, by) ? ack.by : undefined
+  const hasValidAck = incident.state === 'acknowledged' && ack !== undefined && Date.parse(ack.until) > now
+  const colleague = hasValidAck && !samePerson(ack.by, by) ? ack.by : undefined
   if (colleague !== undefined && action.kind === 'ack') return { done: false, why: 'acknowledged', incident }
+
   const until = new Date(now + (action.forMs ?? ackForMs)).toISOString()
   const recorded = record({ kind: 'ack', until, from: colleague })
   return { done: true, incident: { ...recorded, state: 'acknowledged', ack: { by, at, until }, firstAckAt } }

@@ -1,17 +1,18 @@
+/** Tracks the guests that an incident affects: which of them are down, since when, and for how long in all. */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import type { Affected, Incident } from './incidents.ts'
 
 /** A guest as the cluster shows it now. */
 export interface ObservedGuest {
-  /** `vm:100`. */
+  /** Its HA id, such as `vm:100`. */
   guest: string
   name: string
   node: string
-  /** Undefined: unknown, its node does not answer. */
+  /** This is unknown while its node does not answer. */
   running: boolean | undefined
   /** Seconds since it was started. */
   uptime?: number | undefined
-  /** Proxmox's HA state; undefined: not managed by HA. */
+  /** Proxmox's HA state, if HA manages the guest. */
   haState?: string | undefined
   /** Its status in `/cluster/resources`, which for a failed node is the last one from before the failure. */
   listedStatus?: string
@@ -25,9 +26,9 @@ export interface ObservedGuest {
   isStartUnverified?: boolean | undefined
   /** It was running before the events that are being applied. */
   ranBefore?: boolean
-  /** Milliseconds, Proxmox's clock: when somebody stopped it, if a recent task says so. */
+  /** When somebody stopped it, if a recent task says so, in milliseconds on Proxmox's clock. */
   stopRequestedAt?: number | undefined
-  /** Milliseconds, Proxmox's clock: when a guest with its VMID was deleted or created, if a recent task says so. */
+  /** When a guest with its VMID was deleted or created, if a recent task says so, on the same clock. */
   replacedAt?: number | undefined
 }
 
@@ -46,12 +47,13 @@ export function addGuests(
   guests: readonly ObservedGuest[],
   update: (guest: Affected, seen: ObservedGuest) => Affected,
 ): Incident {
-  const affected = new Map(incident.affected.map((one) => [one.guest, one]))
+  const affected = new Map(incident.affected.map((known) => [known.guest, known]))
   for (const seen of guests) {
     const { guest, name, node, haState, isTied, waitsForMaintenance, isStartUnverified } = seen
     const known = affected.get(guest)
     const hasRun = seen.running || seen.ranBefore || known?.state === 'running'
     if (!hasRun || isStoppedByHa(seen)) continue
+
     const added: Affected = { guest, name, state: 'running', from: node, createdAtMs: seen.replacedAt }
     const before = known && !known.isDeleted ? known : added
     affected.set(guest, update({ ...before, node, haState, isTied, waitsForMaintenance, isStartUnverified }, seen))
@@ -61,8 +63,8 @@ export function addGuests(
 
 /** The guest is no longer seen running. A downtime that has begun earlier goes on. */
 export function markDown(guest: Affected, since: string): Affected {
-  const unknown = { ...guest, stopped: undefined, isSeenStopped: undefined }
-  return guest.state === 'down' ? unknown : { ...unknown, state: 'down', downSince: since }
+  const unconfirmed = { ...guest, stopped: undefined, isSeenStopped: undefined }
+  return guest.state === 'down' ? unconfirmed : { ...unconfirmed, state: 'down', downSince: since }
 }
 
 /** A guest that was started before it went down was only unreachable, and has had no downtime. */
@@ -90,27 +92,51 @@ const statesAfter: Partial<Record<EventKind, { state: Affected['state']; haState
 
 /** Updates the guest that the event is about, or adds it to the incident. */
 export function updateGuest(incident: Incident, event: ClusterEvent, guests: readonly ObservedGuest[] = []): Incident {
-  const { guest, kind, values } = event
-  // A failed backup, replication or shutdown does not tell whether the guest runs.
-  const isAboutRunning = !/^(backup|replication)\./.test(kind) && !/(shutdown|stop)$/.test(String(values?.type))
-  if (guest === undefined || !isAboutRunning) return incident
-  const before = incident.affected.find((one) => one.guest === guest)
-  if (!before && (incident.isNotice || incident.affected.length >= mostAffected)) return incident
+  const sid = event.guest
+  if (sid === undefined || !tellsWhetherGuestRuns(event)) return incident
+
+  const before = incident.affected.find(({ guest }) => guest === sid)
+  const takesNewGuests = !incident.isNotice && incident.affected.length < mostAffected
+  if (!before && !takesNewGuests) return incident
   if (before?.isDeleted) return incident
-  const seen = guests.find((one) => one.guest === guest)
-  const known: Affected = before ?? { guest, state: stateOf(seen), downSince: event.at, createdAtMs: seen?.replacedAt }
-  const after = statesAfter[kind]
-  const now: Affected = {
-    ...applyState(known, event, seen, incident),
-    haState: kind === 'guest.unmanaged' ? undefined : (after?.haState ?? known.haState ?? seen?.haState),
-    name: known.name ?? (typeof values?.name === 'string' ? values.name : seen?.name),
-    from: known.from ?? event.from ?? event.node,
-    node: (kind === 'guest.move-failed' ? event.from : event.to) ?? event.node ?? known.node,
-  }
+
+  const seen = guests.find(({ guest }) => guest === sid)
+  const known = before ?? { guest: sid, state: toState(seen), downSince: event.at, createdAtMs: seen?.replacedAt }
+  const after = applyEvent(known, event, seen, incident)
+
   // The guests of a resolved incident are not read again, so one that it took for down would stay so for good.
-  const isNewlyNotRunning = now.state !== 'running' && before?.state !== 'down'
+  const isNewlyNotRunning = after.state !== 'running' && before?.state !== 'down'
   if (incident.state === 'resolved' && isNewlyNotRunning) return incident
-  return { ...incident, affected: [...incident.affected.filter((one) => one !== before), now] }
+
+  const others = incident.affected.filter((guest) => guest !== before)
+  return { ...incident, affected: [...others, after] }
+}
+
+/** A failed backup, replication or shutdown does not tell whether the guest runs. */
+function tellsWhetherGuestRuns({ kind, values }: ClusterEvent): boolean {
+  const isAboutCopy = /^(backup|replication)\./.test(kind)
+  const isAboutStopTask = /(shutdown|stop)$/.test(String(values?.type))
+  return !isAboutCopy && !isAboutStopTask
+}
+
+function applyEvent(
+  known: Affected,
+  event: ClusterEvent,
+  seen: ObservedGuest | undefined,
+  incident: Incident,
+): Affected {
+  const { kind, values } = event
+  const haState = statesAfter[kind]?.haState ?? known.haState ?? seen?.haState
+  const reportedName = typeof values?.name === 'string' ? values.name : seen?.name
+  const nodeAfterMove = kind === 'guest.move-failed' ? event.from : event.to
+
+  return {
+    ...applyState(known, event, seen, incident),
+    haState: kind === 'guest.unmanaged' ? undefined : haState,
+    name: known.name ?? reportedName,
+    from: known.from ?? event.from ?? event.node,
+    node: nodeAfterMove ?? event.node ?? known.node,
+  }
 }
 
 /** A guest's uptime and the end of its start task differ by up to this much. */
@@ -122,25 +148,38 @@ function applyState(
   seen: ObservedGuest | undefined,
   incident: Incident,
 ): Affected {
-  const state = statesAfter[event.kind]?.state
-  if (state === undefined) return guest
-  if (state === 'off') return { ...markDown(guest, event.at), state }
-  // HA also freezes guests that keep running, while its service on their node restarts.
-  if (event.kind === 'guest.frozen' && seen?.running === true) return guest
-  if (state === 'down') return markDown(guest, event.at)
-  // HA also moves guests that are stopped, and a guest can fail again before its start is reported.
-  const isOutdated = guest.state === 'down' && event.at < (guest.downSince ?? '')
-  if (isOutdated || (seen && seen.running !== true)) return guest
-  const running = markRunning(guest, Date.parse(event.at), incident)
-  const { downSeconds, planned } = event
+  switch (statesAfter[event.kind]?.state) {
+    case 'off':
+      return { ...markDown(guest, event.at), state: 'off' }
+    case 'down': {
+      // HA also freezes guests that keep running, while its service on their node restarts.
+      const runsWhileFrozen = event.kind === 'guest.frozen' && seen?.running === true
+      return runsWhileFrozen ? guest : markDown(guest, event.at)
+    }
+    case 'running': {
+      // HA also moves guests that are stopped, and a guest can fail again before its start is reported.
+      const isNotSeenRunning = seen !== undefined && seen.running !== true
+      const isOutdated = guest.state === 'down' && event.at < (guest.downSince ?? '')
+      return isNotSeenRunning || isOutdated ? guest : applyStart(guest, event, incident)
+    }
+    default:
+      return guest
+  }
+}
+
+function applyStart(guest: Affected, { at, downSeconds, planned }: ClusterEvent, incident: Incident): Affected {
+  const running = markRunning(guest, Date.parse(at), incident)
   if (downSeconds === undefined) return running
+
   // The watcher has the exact times of the tasks, but knows only the last of several downtimes.
   const isSameDowntime = Math.abs((running.downSeconds ?? downSeconds) - downSeconds) <= sameDowntimeSeconds
   return planned || isSameDowntime ? { ...running, downSeconds } : running
 }
 
-const stateOf = (seen: ObservedGuest | undefined): Affected['state'] =>
-  seen?.running === undefined ? 'down' : seen.running ? 'running' : 'off'
+function toState(seen: ObservedGuest | undefined): Affected['state'] {
+  if (seen?.running === undefined) return 'down'
+  return seen.running ? 'running' : 'off'
+}
 
 /** The guests that ran before the incident and do not run again yet. */
 export const guestsStillDown = ({ affected }: Incident): Affected[] => affected.filter(({ state }) => state === 'down')

@@ -9,9 +9,9 @@ import type { Window } from './oncall/oncall.ts'
 import { beginsOutage, followsGuests, updateOutage } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { isWorse, type Severities, withSeverity } from './severity.ts'
-import { append, later, mostOwnLines, msBetween } from './timeline.ts'
+import { type AppendOptions, append, later, mostOwnLines, msBetween } from './timeline.ts'
 
-/** With what could be read of the cluster after the events. */
+/** What applying events needs, with whatever could be read of the cluster after them. */
 export interface Context extends Partial<ClusterReading> {
   /** Milliseconds, the clock of incidents. */
   now: number
@@ -38,10 +38,12 @@ export function applyEvents(
   const incidents = new Map(before.map((incident) => [incident.id, incident]))
   const counts = new Map<string, number>()
   for (const { kind } of events) counts.set(kind, (counts.get(kind) ?? 0) + 1)
+
   for (const event of events) {
     const sharesLine = counts.get(event.kind)! > mostOwnLines
-    applyEvent(incidents, withSeverity(event, context.severities), sharesLine, context)
+    applyEvent(incidents, withSeverity(event, context.severities), { sharesLine }, context)
   }
+
   const versions = new Map(before.map(({ id, version }) => [id, version]))
   return [...incidents.values()]
     .filter((incident) => !before.includes(incident))
@@ -55,18 +57,20 @@ export function applyEvents(
 function applyEvent(
   incidents: Map<string, Incident>,
   event: ClusterEvent,
-  sharesLine: boolean,
+  appendOptions: AppendOptions,
   context: Context,
 ): void {
   const { now, guests } = context
   const all = [...incidents.values()]
   const isApplied = all.some(({ timeline }) => timeline.some((entry) => entry.event?.key === event.key))
   if (isApplied) return
+
   const found = findIncidentFor(all, event)
   const before = found?.incident ?? newIncident(event, all, context)
-  let incident = append({ ...before, lastAt: later(before.lastAt, event.at) }, { at: event.at, event }, sharesLine)
+  let incident = append({ ...before, lastAt: later(before.lastAt, event.at) }, { at: event.at, event }, appendOptions)
   if (found?.rule.reopens) incident = reopen(incident, now)
   incident = updateGuest(incident, event, guests)
+
   if (incident.state !== 'resolved' && event.severity !== 'info') {
     const problem = newProblem(incident, event)
     if (problem) incident = addProblem(incident, problem, event, guests ?? [])
@@ -74,9 +78,11 @@ function applyEvent(
     if (isMoreSevere) incident = { ...incident, severity: event.severity }
     if (found && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
   }
+
   if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, all)
   if (followsGuests(incident)) incident = { ...incident, manualPowerNodes: context.manualPowerNodes }
   incidents.set(incident.id, updateOutage(incident, context, event.at))
+
   for (const id of [incident.id, ...endProblems(incidents, event)]) {
     incidents.set(id, resolveIfOver(incidents.get(id)!, context, event.at))
   }
@@ -87,7 +93,7 @@ function newIncident(event: ClusterEvent, others: readonly Incident[], context: 
   const subject = subjectOf(event)
   const isNotice = severity === 'info'
   const now = new Date(context.now).toISOString()
-  const previous = newestFirst(others).find((one) => one.subject === subject && !one.isNotice)
+  const previous = newestFirst(others).find((other) => other.subject === subject && !other.isNotice)
   return {
     id: `i-${context.makeId(['incident', cluster, key]).toLowerCase().slice(0, 8)}`,
     cluster,
@@ -110,10 +116,10 @@ function newIncident(event: ClusterEvent, others: readonly Incident[], context: 
   }
 }
 
-/** The problem that the event begins; undefined: none, or the incident has it already. */
+/** The problem that the event begins, unless the incident has it already. */
 function newProblem(incident: Incident, event: ClusterEvent): Problem | undefined {
   const problem = problemOf(event)
-  const isKnown = incident.problems.some((one) => one.key === problem?.key && isActive(one))
+  const isKnown = incident.problems.some((known) => known.key === problem?.key && isActive(known))
   // A failed node also takes its votes along. That is not a problem of its own.
   const isPartOfFailure = event.kind === 'quorum.margin' && incident.subject !== 'margin'
   return isKnown || isPartOfFailure || isAlreadyOver(incident, event) ? undefined : problem
@@ -132,6 +138,7 @@ function addProblem(
     const lost = guests.filter(({ node }) => node === incident.node)
     return addGuests(incident, lost, (guest) => markDown(guest, since))
   }
+
   if (!beginsOutage(event)) return incident
   // Guests that this incident has seen running during the outage have not been down since its beginning.
   const downSince = before.problems.some(isActive) ? event.at : since
@@ -141,9 +148,9 @@ function addProblem(
 /** A guest that is down in another open incident has been down since the time that this one knows. */
 function continueDowntimes(incident: Incident, all: readonly Incident[]): Incident {
   const others = all.filter(({ id, state }) => id !== incident.id && state !== 'resolved')
-  const downSince = new Map(others.flatMap(guestsStillDown).map((one) => [one.guest, one.downSince]))
-  const affected = incident.affected.map((one) =>
-    one.state === 'down' ? { ...one, downSince: downSince.get(one.guest) ?? one.downSince } : one,
+  const downSince = new Map(others.flatMap(guestsStillDown).map((down) => [down.guest, down.downSince]))
+  const affected = incident.affected.map((entry) =>
+    entry.state === 'down' ? { ...entry, downSince: downSince.get(entry.guest) ?? entry.downSince } : entry,
   )
   return { ...incident, affected }
 }
@@ -154,7 +161,7 @@ function endProblems(incidents: Map<string, Incident>, event: ClusterEvent): str
   const isOver = (problem: Problem) => isActive(problem) && isEnded(problem)
   const changed = [...incidents.values()].filter(({ problems }) => problems.some(isOver))
   for (const incident of changed) {
-    const problems = incident.problems.map((one) => (isOver(one) ? { ...one, over: event.at } : one))
+    const problems = incident.problems.map((problem) => (isOver(problem) ? { ...problem, over: event.at } : problem))
     incidents.set(incident.id, { ...incident, problems, lastAt: later(incident.lastAt, event.at) })
   }
   return changed.map(({ id }) => id)
@@ -169,6 +176,7 @@ export function resolveIfOver(
   if (incident.state === 'resolved' || incident.problems.some(isActive)) return incident
   if (guestsStillDown(incident).length > 0 || mayFailBack(incident, at)) return incident
   if (followsGuests(incident) && !showsRecovery(reading, incident)) return incident
+
   const resolvedAt = new Date(reading.now).toISOString()
   const next = append(incident, { at: resolvedAt, act: { kind: 'recovered' } })
   return { ...next, state: 'resolved', resolved: { at: resolvedAt } }
@@ -186,6 +194,7 @@ const failbackMs = 120_000
 
 function mayFailBack({ node, problems, affected, lastAt }: Incident, at: string): boolean {
   const hasReturned = problems.some(({ key }) => key === `node ${node}`)
-  const isElsewhere = affected.some((one) => one.haState && one.from === node && one.node && one.node !== node)
+  const haGuestsOfNode = affected.filter(({ haState, from }) => haState && from === node)
+  const isElsewhere = haGuestsOfNode.some((guest) => guest.node && guest.node !== node)
   return hasReturned && isElsewhere && msBetween(lastAt, at) < failbackMs
 }

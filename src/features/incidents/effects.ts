@@ -2,7 +2,7 @@ import type { ClusterEvent, EventKind, Severity } from '../../core/cluster-event
 import { fill } from '../../core/language.ts'
 import type { Problem } from './incidents.ts'
 
-/** What an event means for incidents. `valuesOf` fills places such as `{node}`. */
+/** What an event means for incidents. `placeholderValues` fills places such as `{node}`. */
 interface Effect {
   /** Unless the configuration says otherwise. `info` begins no incident. */
   severity: Severity
@@ -82,10 +82,10 @@ export const effects: Readonly<Record<EventKind, Effect>> = {
 const marginBack: Effect = { severity: 'info', subject: 'margin', ends: ['margin'] }
 
 /** Kinds of a newer version are shown, but begin and end nothing. */
-const effectOf = ({ kind, values, severity }: ClusterEvent): Effect =>
+const findEffect = ({ kind, values, severity }: ClusterEvent): Effect =>
   kind === 'quorum.margin' && Number(values?.margin) > 0 ? marginBack : (effects[kind] ?? { severity, subject: kind })
 
-const valuesOf = ({ node, from, guest, storage, cluster, upid, key, values }: ClusterEvent) => ({
+const placeholderValues = ({ node, from, guest, storage, cluster, upid, key, values }: ClusterEvent) => ({
   node: node ?? from ?? cluster,
   from: from ?? node,
   guest: guest ?? node,
@@ -97,26 +97,26 @@ const valuesOf = ({ node, from, guest, storage, cluster, upid, key, values }: Cl
   replication: values?.job ?? upid ?? key,
 })
 
-export const subjectOf = (event: ClusterEvent): string => fill(effectOf(event).subject, valuesOf(event))
+export const subjectOf = (event: ClusterEvent): string => fill(findEffect(event).subject, placeholderValues(event))
 
 export const isHarmless = (event: ClusterEvent): boolean =>
-  event.severity === 'info' || effectOf(event).isHarmless === true
+  event.severity === 'info' || findEffect(event).isHarmless === true
 
-/** The problem that an event begins; undefined: none, such as a crash after which the guest was restarted. */
+/** The problem that an event begins, if any. A crash after which the guest was restarted begins none. */
 export function problemOf(event: ClusterEvent): Problem | undefined {
   const { kind, at, guest } = event
-  const { begins } = effectOf(event)
+  const { begins } = findEffect(event)
   if (begins === undefined) return undefined
   const byHand = kind === 'backup.failed' && guest === undefined ? true : undefined
-  return { key: fill(begins, valuesOf(event)), kind, at, node: event.node ?? event.from, byHand }
+  return { key: fill(begins, placeholderValues(event)), kind, at, node: event.node ?? event.from, byHand }
 }
 
 const nodeFailureKinds = ['guest.frozen', 'storage.lost', 'lrm.dead']
 
 /** Returns whether a problem is over according to the event. */
 export function endedBy(event: ClusterEvent): (problem: Pick<Problem, 'key' | 'kind' | 'node'>) => boolean {
-  const { ends = [], endsNodeFailure } = effectOf(event)
-  const keys = ends.map((key) => fill(key, valuesOf(event)))
+  const { ends = [], endsNodeFailure } = findEffect(event)
+  const keys = ends.map((key) => fill(key, placeholderValues(event)))
   return ({ key, kind, node }) =>
     keys.includes(key) || (endsNodeFailure === true && node === event.node && nodeFailureKinds.includes(kind))
 }

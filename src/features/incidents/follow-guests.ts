@@ -14,11 +14,13 @@ const startsWithinMs = 60_000
  */
 export function followGuests(incident: Incident, { guests, isQuorate }: Partial<ClusterReading>, at: string): Incident {
   if (!guests) return incident
-  const current = new Map(guests.map((one) => [one.guest, one]))
+
+  const current = new Map(guests.map((seen) => [seen.guest, seen]))
   return mapGuests(incident, (guest) => {
     const seen = current.get(guest.guest)
     // Only the list of a node with quorum proves that a guest no longer exists.
     if (!seen) return isQuorate ? markDeleted(guest) : guest
+
     // Nothing moves without quorum: a node that has the guest elsewhere has missed its last move.
     const isOutdated = isQuorate === false && seen.node !== guest.node && !seen.running
     if (isOutdated) return guest.state === 'off' ? guest : markDown(guest, at)
@@ -43,19 +45,24 @@ function mapGuests(incident: Incident, change: (guest: Affected) => Affected): I
 
 function followGuest(known: Affected, seen: ObservedGuest, incident: Incident, at: string): Affected {
   if (known.isDeleted || (known.state !== 'down' && !followsGuests(incident))) return known
+
   const sinceMs = Date.parse(known.downSince ?? incident.openedAt)
   // If Quorum's clock is behind that of the cluster, the guest's own creation can seem later than the failure.
   if ((seen.replacedAt ?? 0) > Math.max(sinceMs, known.createdAtMs ?? 0)) return markDeleted(known)
+
   const guest = { ...known, node: seen.node, haState: seen.haState }
   const runsWhileFrozen = seen.running === true && seen.haState === 'freeze'
   if (isSettled(seen) || runsWhileFrozen) return followRunning(guest, seen, incident, at)
+
   const isStoppedByPerson = seen.haState === undefined && (seen.stopRequestedAt ?? 0) > sinceMs
   if (guest.state === 'off' || isStoppedByHa(seen) || isStoppedByPerson) return markOff(guest)
+
   const down = markDown(guest, stopTime(guest, incident, at))
   if (seen.isUnreachable) return down
   if (seen.running === true) return { ...guest, isSeenStopped: undefined, stopped: undefined }
   // A single request without an answer changes nothing, unless the guest was seen running on another node.
   if (seen.running === undefined) return known.node === seen.node ? guest : down
+
   // Proxmox starts no guest at boot until the node has quorum.
   const mayStart = hasProblem(incident, 'quorum') || msBetween(incident.lastAt, at) < startsWithinMs
   if (mayStart && !known.stopped) return { ...down, isSeenStopped: true }
@@ -64,6 +71,7 @@ function followGuest(known: Affected, seen: ObservedGuest, incident: Incident, a
 
 function followRunning(guest: Affected, { uptime }: ObservedGuest, incident: Incident, at: string): Affected {
   const startedAtMs = uptime === undefined ? 0 : Date.parse(at) - uptime * 1000
+
   // Its node may have reset itself and started it again between two readings.
   const stoppedAt = stopTime(guest, incident, at)
   const hasRestarted = guest.state === 'running' && guest.node === guest.from && startedAtMs > Date.parse(stoppedAt)
@@ -74,8 +82,10 @@ function followRunning(guest: Affected, { uptime }: ObservedGuest, incident: Inc
 function stopTime({ node = '', downSeconds }: Affected, incident: Incident, noticedAt: string): string {
   // A node that was still seen after its predicted reset is no longer listed as resetting.
   if (!incident.outage?.resetting.includes(node)) return noticedAt
+
   const resetAt = selfFencingTime(incident, node)
   if (resetAt === undefined || downSeconds !== undefined || msBetween(resetAt, noticedAt) < 0) return noticedAt
+
   const quorumBackAt = incident.problems.findLast(({ key }) => key === 'quorum')?.over ?? noticedAt
   return msBetween(resetAt, quorumBackAt) >= 0 ? resetAt : noticedAt
 }

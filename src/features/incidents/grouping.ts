@@ -79,7 +79,7 @@ export const groupingRules: readonly GroupingRule[] = [
       { kind: 'guest.error', guest: 'vm:100', node: 'pve2' },
     ],
     among: 'open',
-    matches: ({ affected }, { guest }) => affected.some((one) => one.guest === guest && one.state === 'down'),
+    matches: ({ affected }, { guest }) => affected.some((entry) => entry.guest === guest && entry.state === 'down'),
   },
   {
     name: 'a guest of the incident',
@@ -141,11 +141,11 @@ export const groupingRules: readonly GroupingRule[] = [
       { kind: 'guest.error', guest: 'vm:101', node: 'pve2', after: 30 },
     ],
     among: 'open',
-    matches: ({ problems, lastAt }, event) =>
-      event.guest !== undefined &&
-      problemOf(event) !== undefined &&
-      problems.some((problem) => isActive(problem) && isGuestProblem(problem)) &&
-      Math.abs(msBetween(lastAt, event.at)) <= togetherMs,
+    matches({ problems, lastAt }, event) {
+      const beginsGuestProblem = event.guest !== undefined && problemOf(event) !== undefined
+      const hasGuestProblem = problems.some((problem) => isActive(problem) && isGuestProblem(problem))
+      return beginsGuestProblem && hasGuestProblem && Math.abs(msBetween(lastAt, event.at)) <= togetherMs
+    },
   },
   {
     name: 'a failed task that is listed after its later success',
@@ -163,10 +163,12 @@ export const groupingRules: readonly GroupingRule[] = [
     among: 'resolved',
     reopens: true,
     matches({ problems, resolved }, event) {
+      const wasResolvedByPerson = resolved?.by !== undefined
+      if (wasResolvedByPerson || event.severity === 'info') return false
+
       const key = problemOf(event)?.key
-      const ended = problems.findLast((problem) => problem.key === key)?.over
-      const isByPerson = resolved?.by !== undefined
-      return !isByPerson && event.severity !== 'info' && ended !== undefined && msBetween(ended, event.at) <= reopenMs
+      const endedAt = problems.findLast((problem) => problem.key === key)?.over
+      return endedAt !== undefined && msBetween(endedAt, event.at) <= reopenMs
     },
   },
   {
@@ -213,14 +215,14 @@ export const groupingRules: readonly GroupingRule[] = [
   },
 ]
 
-/** The incident that an event belongs to and the rule that says so; undefined: it begins a new one. */
+/** The incident that an event belongs to and the rule that says so. Without one, the event begins a new incident. */
 export function findIncidentFor(
   incidents: readonly Incident[],
   event: ClusterEvent,
 ): { incident: Incident; rule: GroupingRule } | undefined {
   const newest = newestFirst(incidents)
   for (const rule of groupingRules) {
-    const incident = newest.find((candidate) => categoryOf(candidate) === rule.among && rule.matches(candidate, event))
+    const incident = newest.find((candidate) => categorize(candidate) === rule.among && rule.matches(candidate, event))
     if (incident) return { incident, rule }
   }
   return undefined
@@ -229,8 +231,10 @@ export function findIncidentFor(
 export const newestFirst = (incidents: readonly Incident[]): Incident[] =>
   incidents.toSorted((a, b) => Date.parse(b.lastAt) - Date.parse(a.lastAt))
 
-const categoryOf = ({ isNotice, state }: Incident): GroupingRule['among'] =>
-  isNotice ? 'notices' : state === 'resolved' ? 'resolved' : 'open'
+function categorize({ isNotice, state }: Incident): GroupingRule['among'] {
+  if (isNotice) return 'notices'
+  return state === 'resolved' ? 'resolved' : 'open'
+}
 
 /** Whether the event repeats a problem that the incident has, or shows that it is over. */
 function changesProblemOf({ problems }: Incident, event: ClusterEvent): boolean {
@@ -266,5 +270,6 @@ export function isAlreadyOver({ problems }: Incident, event: ClusterEvent): bool
 
 /** Whether the incident is about this node. Lost quorum, lost connections and Ceph concern the whole cluster. */
 function isAboutNode(incident: Incident, { kind }: ClusterEvent, node: string | undefined): boolean {
-  return node !== undefined && incident.node === node && !isOutageEvent({ kind }) && !kind.startsWith('ceph.')
+  const concernsWholeCluster = isOutageEvent({ kind }) || kind.startsWith('ceph.')
+  return !concernsWholeCluster && node !== undefined && incident.node === node
 }

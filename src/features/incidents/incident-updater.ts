@@ -39,11 +39,11 @@ interface Options {
   audit: WriteAudit
   /** Makes a short id from a value, always the same for the same value. */
   makeId(value: unknown): string
-  /** Milliseconds, wall clock. */
+  /** The wall clock, in milliseconds. */
   now(): number
-  /** Milliseconds, for the times in incidents: in the lab the clock of the simulated cluster. */
+  /** The clock for the times in incidents, in milliseconds. In the lab it is that of the simulated cluster. */
   incidentNow(): number
-  /** The simulator's clock, in milliseconds. Absent: Proxmox's clock is ours plus the skew that the watcher measures. */
+  /** The simulator's clock, in milliseconds. Without it, Proxmox's clock is ours plus the skew that the watcher measures. */
   clusterTime?: (() => number) | undefined
   log: { error(about: object, text: string): void }
 }
@@ -51,6 +51,7 @@ interface Options {
 const mostEvents = 500
 /** Keeps a forged event, which nobody can read, from causing a busy loop. */
 const pauseBetweenEventsMs = 100
+const retryAfterConflictMs = 20
 const startBlockersEveryMs = 30_000
 const wakeAddressesEveryMs = 60_000
 const refreshEveryMs = 1000
@@ -80,13 +81,16 @@ export class IncidentUpdater {
   start(): this {
     const { store, events, cluster } = this.#options
     const { signal } = this.#stop
+
     const processNext = async () => {
-      await events.wait((await store.readPosition(cluster)).cursor, signal)
+      const { cursor } = await store.readPosition(cluster)
+      await events.wait(cursor, signal)
       if (!signal.aborted) await this.processEvents()
     }
     const readStartBlockers = async (): Promise<void> =>
       this.#options.startBlockers?.refresh(this.#options.now(), signal)
     const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
+
     this.#done ??= Promise.all([
       // A cluster that cannot be read is an incident of its own.
       repeat(readStartBlockers, { everyMs: startBlockersEveryMs, signal, onError: () => {} }),
@@ -116,31 +120,44 @@ export class IncidentUpdater {
         await this.#skipForgedPosition(position)
         continue
       }
-      const next = await this.#nextEvents(position)
+
+      const next = await this.#readNextEvents(position)
       if (!next) return
       const { unexpected, ...read } = next
       const { before, after } = await this.#apply(unexpected)
-      // Refused if another worker was faster: wait a moment, then read the new position.
-      if (!(await this.#commit(before, after, read))) await pause(20, this.#stop.signal)
+
+      const result = await this.#commit(before, after, read)
+      if (result === 'other-worker-was-faster') await pause(retryAfterConflictMs, this.#stop.signal)
     }
   }
 
   async #apply(events: readonly ClusterEvent[]): Promise<{ before: Incident[]; after: Incident[] }> {
     const { store, severities, makeId, windows, startBlockers, power } = this.#options
-    const reading = await this.#observer.readFor(events, await this.#recent())
+    const reading = await this.#observer.readFor(events, await this.#readRecent())
+
     // Reading takes a moment, in which people may have changed an incident.
-    const before = await this.#recent()
+    const before = await this.#readRecent()
     for (const seen of reading.guests ?? []) {
       seen.isTied = startBlockers?.isTied(seen.guest, seen.node)
       seen.waitsForMaintenance = startBlockers?.waitsForMaintenance(seen.node)
       seen.isStartUnverified = startBlockers?.isStartUnverified(seen.guest, seen.node)
     }
-    const known = { windows: await windows(), manualPowerNodes: await power?.listManualNodes() }
-    const context = { ...reading, ...known, severities, makeId, now: this.#options.incidentNow() }
+
+    const context = {
+      ...reading,
+      windows: await windows(),
+      manualPowerNodes: await power?.listManualNodes(),
+      severities,
+      makeId,
+      now: this.#options.incidentNow(),
+    }
     const after = this.#applyToIntact(before, events, context)
+
     // After a lost position, events are read again whose incidents ended long ago: these are not new.
-    const existing = await store.getAll(after.filter(({ version }) => version === 1).map(({ id }) => id))
+    const newIds = after.filter(({ version }) => version === 1).map(({ id }) => id)
+    const existing = await store.getAll(newIds)
     if (existing.length === 0) return { before, after }
+
     const all = [...before, ...existing]
     return { before: all, after: this.#applyToIntact(all, events, context) }
   }
@@ -150,16 +167,19 @@ export class IncidentUpdater {
     try {
       return applyEvents(incidents, events, context)
     } catch {
-      const intact = incidents.filter((one) => this.#isIntact(one, () => applyEvents([one], events, context)))
+      const intact = incidents.filter((incident) =>
+        this.#isIntact(incident, () => applyEvents([incident], events, context)),
+      )
       return applyEvents(intact, events, context)
     }
   }
 
   /** The incidents that may still change, without those whose lists cannot be read. */
-  async #recent(): Promise<Incident[]> {
+  async #readRecent(): Promise<Incident[]> {
     const { store, cluster, incidentNow } = this.#options
     const incidents = await store.recent(cluster, incidentNow())
-    return incidents.filter((one) => this.#isIntact(one, () => [one.problems.map(isActive), guestsStillDown(one)]))
+    const readLists = (incident: Incident) => [incident.problems.map(isActive), guestsStillDown(incident)]
+    return incidents.filter((incident) => this.#isIntact(incident, () => readLists(incident)))
   }
 
   /** Whether `use` works for the incident. A failure is logged once for each incident. */
@@ -168,25 +188,30 @@ export class IncidentUpdater {
       use()
       return true
     } catch (error) {
-      if (!this.#damagedIds.has(id))
+      if (!this.#damagedIds.has(id)) {
         this.#options.log.error({ incident: id, err: error }, 'a damaged incident is skipped')
+      }
       this.#damagedIds.add(id)
       return false
     }
   }
 
-  /** The next events without those that jobs expected. Undefined: there is nothing to apply or store. */
-  async #nextEvents(position: ReadPosition) {
+  /** Reads the next events, if there is anything to apply or store. Those that jobs expected go to the jobs' threads. */
+  async #readNextEvents(position: ReadPosition) {
     const { events, now, expectations, showExpected } = this.#options
     const logged = await events.read(position.cursor, mostEvents)
     if (logged.length === 0 && position.pending.length === 0) return undefined
-    const problems = (await this.#recent()).flatMap((one) => one.problems).filter(isActive)
-    const { expected, unexpected, pending } = separateExpected(
-      await this.#observer.addGuestNames(logged.map(({ event }) => event)),
-      await expectations(),
-      { pending: position.pending, problems, now: now() },
-    )
+
+    const incidents = await this.#readRecent()
+    const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
+    const namedEvents = await this.#observer.addGuestNames(logged.map(({ event }) => event))
+    const { expected, unexpected, pending } = separateExpected(namedEvents, await expectations(), {
+      pending: position.pending,
+      problems,
+      now: now(),
+    })
     if (logged.length === 0 && unexpected.length === 0) return undefined
+
     for (const { of, event } of expected) await showExpected(of, event)
     return { unexpected, from: position, to: logged.at(-1)?.cursor ?? position.cursor, pending }
   }
@@ -202,9 +227,14 @@ export class IncidentUpdater {
   /** Changes that need no event: expired acknowledgements, guests that run again, outdated data. Posts what was not shown. */
   async refresh(): Promise<void> {
     const { store, cluster, windows } = this.#options
+
     // An expected problem that lasts too long becomes an incident without another event.
-    if ((await store.readPosition(cluster)).pending.length > 0) await this.processEvents()
-    const open = (await this.#recent()).filter(({ state }) => state !== 'resolved')
+    const { pending } = await store.readPosition(cluster)
+    if (pending.length > 0) await this.processEvents()
+
+    const recent = await this.#readRecent()
+    const open = recent.filter(({ state }) => state !== 'resolved')
+
     // One incident that fails must not stop the others, so the first error is thrown at the end.
     const errors: unknown[] = []
     const keepError = (error: unknown): void => void errors.push(error)
@@ -215,6 +245,7 @@ export class IncidentUpdater {
     for (const incident of await store.notShown()) {
       if (incident.cluster === cluster) await this.#post(incident).catch(keepError)
     }
+
     if (errors.length > 0) throw errors[0]
   }
 
@@ -223,14 +254,20 @@ export class IncidentUpdater {
     if (after !== incident) await this.#commit([incident], [after])
   }
 
-  /** False, and nothing is stored, if another worker was faster. */
-  async #commit(before: readonly Incident[], after: readonly Incident[], read?: CommittedEvents): Promise<boolean> {
+  /** Stores all changes or none, and posts the cards of the changed incidents. */
+  async #commit(
+    before: readonly Incident[],
+    after: readonly Incident[],
+    read?: CommittedEvents,
+  ): Promise<'stored' | 'other-worker-was-faster'> {
     const { store, cluster } = this.#options
-    const changes = after.map((one) => ({ before: before.find(({ id }) => id === one.id), after: one }))
-    if (!(await store.commit(cluster, changes, read))) return false
+    const changes = after.map((changed) => ({ before: before.find(({ id }) => id === changed.id), after: changed }))
+    const isStored = await store.commit(cluster, changes, read)
+    if (!isStored) return 'other-worker-was-faster'
+
     // `refresh` posts a card again that fails here.
     for (const incident of after) await this.#post(incident).catch(this.#logError)
-    return true
+    return 'stored'
   }
 
   #post(incident: Incident): Promise<void> {
@@ -243,16 +280,20 @@ export class IncidentUpdater {
     const { events, now, incidentNow, pollMs } = this.#options
     const [view, polledAt] = await Promise.all([events.view(), events.lastPolledAt()])
     const observation: Observation = { now: incidentNow() }
+
     const isWatcherStopped = polledAt !== undefined && now() - polledAt > Math.max(watcherStoppedAfterMs, pollMs * 5)
     if (isWatcherStopped) return { ...observation, staleSince: new Date(polledAt).toISOString() }
     if (view === undefined) return observation
+
     const reading = view.state === 'unseen' ? {} : await this.#observer.readIfDue(incidents.filter(needsGuests))
     // Uptimes are subtracted from this time, so it must be that of the reading and not that of the last poll.
     const clockSkewMs = view.clock === undefined || polledAt === undefined ? 0 : Date.parse(view.clock) - polledAt
     const seenAt = new Date(this.#options.clusterTime?.() ?? now() + clockSkewMs).toISOString()
     const seen = { ...observation, ...reading, seenAt }
+
     if (view.state === 'fresh') return seen
-    if (now() - Date.parse(view.lastSeen ?? view.since) <= staleAfterMs + pollMs) return { ...seen, isQuorate: false }
+    const isBriefGap = now() - Date.parse(view.lastSeen ?? view.since) <= staleAfterMs + pollMs
+    if (isBriefGap) return { ...seen, isQuorate: false }
     return { ...seen, isQuorate: false, isUnseen: view.state === 'unseen', staleSince: view.since }
   }
 }

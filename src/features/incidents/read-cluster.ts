@@ -38,19 +38,22 @@ export async function readCluster(
     proxmox.resources(sendTo(main, options)),
     proxmox.clusterTasks(sendTo(main, options)).catch(() => []),
   ])
+
   const listed = resources.guests.filter(({ template }) => !template)
   const wanted = listed.filter((guest) => isWanted(sidOf(guest)))
   // A node without quorum may not know that a guest has moved, so every node is asked for all guests then.
   const wantedOn = (node: string): Guest[] => wanted.filter((guest) => guest.node === node || !hasQuorum(main))
   const answers = partitions.flatMap((partition) =>
-    onlineNodesOf(partition).map((node) => readNodeGuests(proxmox, node, wantedOn(node), sendTo(partition, options))),
+    listOnlineNodes(partition).map((node) => readNodeGuests(proxmox, node, wantedOn(node), sendTo(partition, options))),
   )
   const rows = (await Promise.all(answers)).flat()
+
   const running = new Map(rows.filter(({ status }) => status !== 'stopped').map((row) => [row.vmid, row]))
   const current = new Map(rows.map((row) => [`${row.node} ${row.vmid}`, row]))
-  const reachable = new Set(partitions.flatMap(onlineNodesOf))
+  const reachable = new Set(partitions.flatMap(listOnlineNodes))
   const stops = findRequestedStops(tasks)
-  const replacements = lastEndsOf(tasks.filter(({ type }) => /^(qm|vz)(destroy|create)$/.test(type)))
+  const replacements = findLastSuccesses(tasks.filter(({ type }) => /^(qm|vz)(destroy|create)$/.test(type)))
+
   const observe = (guest: Guest): ObservedGuest => {
     const row = running.get(guest.vmid) ?? current.get(`${guest.node} ${guest.vmid}`)
     const { node } = row ?? guest
@@ -67,6 +70,7 @@ export async function readCluster(
       replacedAt: replacements.get(guest.vmid),
     }
   }
+
   const names = main.members.map(({ name }) => name).sort()
   return {
     isQuorate: hasQuorum(main),
@@ -78,7 +82,7 @@ export async function readCluster(
 
 const hasQuorum = ({ cluster }: ClusterStatus): boolean => cluster?.quorate ?? true
 
-const onlineNodesOf = ({ members }: ClusterStatus): string[] =>
+const listOnlineNodes = ({ members }: ClusterStatus): string[] =>
   members.filter(({ online }) => online).map(({ name }) => name)
 
 function sendTo({ members }: ClusterStatus, options: CallOptions): CallOptions {
@@ -90,10 +94,10 @@ function sendTo({ members }: ClusterStatus, options: CallOptions): CallOptions {
 async function findPartitions(proxmox: Requests, options: CallOptions): Promise<ClusterStatus[]> {
   const partitions = [await proxmox.clusterStatus(options)]
   while (!partitions.some(hasQuorum)) {
-    const avoid = partitions.flatMap(onlineNodesOf)
+    const avoid = partitions.flatMap(listOnlineNodes)
     const next = await proxmox.clusterStatus({ ...options, avoid }).catch(() => undefined)
-    const isNew = next?.cluster !== undefined && onlineNodesOf(next).some((node) => !avoid.includes(node))
-    if (!isNew) return partitions.sort((a, b) => onlineNodesOf(b).length - onlineNodesOf(a).length)
+    const isNew = next?.cluster !== undefined && listOnlineNodes(next).some((node) => !avoid.includes(node))
+    if (!isNew) return partitions.sort((a, b) => listOnlineNodes(b).length - listOnlineNodes(a).length)
     partitions.push(next)
   }
   return partitions.filter(hasQuorum)
@@ -118,6 +122,7 @@ async function readNodeGuests(
       return isUnsupported ? wanted.filter((guest) => guest.node === node && guest.kind === kind) : []
     }
   }
+
   const lists = await Promise.all([...kinds].map(readList))
   const rows = lists.flat().filter(({ status }) => status !== 'unknown')
   return rows.map((row) => ({ ...row, node }))
@@ -131,15 +136,16 @@ function findRequestedStops(tasks: readonly Task[]): Map<number, number> {
       ({ node, starttime, endtime = task.starttime }) =>
         node === task.node && starttime <= task.starttime && task.starttime <= endtime,
     )
-  const stops = lastEndsOf(
+
+  const stops = findLastSuccesses(
     tasks.filter((task) => /^(qm|vz)(stop|shutdown)$/.test(task.type) && !isByNodeShutdown(task)),
   )
-  const starts = lastEndsOf(tasks.filter(({ type }) => /^(qm|vz)start$/.test(type)))
+  const starts = findLastSuccesses(tasks.filter(({ type }) => /^(qm|vz)start$/.test(type)))
   return new Map([...stops].filter(([vmid, stoppedAt]) => stoppedAt > (starts.get(vmid) ?? 0)))
 }
 
 /** By VMID, in milliseconds: the end of the last of these tasks that succeeded. */
-function lastEndsOf(tasks: readonly Task[]): Map<number, number> {
+function findLastSuccesses(tasks: readonly Task[]): Map<number, number> {
   const ends = new Map<number, number>()
   for (const { id, exit = '', endtime = 0 } of tasks) {
     if (/^(OK|WARNINGS)/.test(exit)) ends.set(Number(id), Math.max(ends.get(Number(id)) ?? 0, endtime * 1000))

@@ -1,7 +1,7 @@
+/** A job that shuts a node down or moves a guest says beforehand which events it will cause, so that they open no incident. */
 import type { Impact } from '../../cluster/ha/prediction/impact.ts'
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
-import type { Expectation, ExpectedChange } from '../../core/expected.ts'
-import { clusterKinds, nodeKinds } from '../../core/expected.ts'
+import { clusterKinds, type Expectation, type ExpectedChange, nodeKinds } from '../../core/expected.ts'
 import { endedBy, problemOf } from './effects.ts'
 import type { Problem } from './incidents.ts'
 
@@ -16,8 +16,14 @@ interface Known {
   pending: readonly PendingProblem[]
   /** Open problems of incidents. Events that end them always go into the incident too. */
   problems: readonly Problem[]
-  /** Milliseconds, our clock. */
+  /** Milliseconds on our clock. */
   now: number
+}
+
+interface SeparatedEvents {
+  expected: { of: Expectation; event: ClusterEvent }[]
+  unexpected: ClusterEvent[]
+  pending: PendingProblem[]
 }
 
 /**
@@ -27,35 +33,52 @@ interface Known {
 export function separateExpected(
   events: readonly ClusterEvent[],
   expectations: readonly Expectation[],
-  { pending: before, problems, now }: Known,
-): { expected: { of: Expectation; event: ClusterEvent }[]; unexpected: ClusterEvent[]; pending: PendingProblem[] } {
-  const byJob = new Map(expectations.map((one) => [one.job, one]))
+  { pending: pendingBefore, problems, now }: Known,
+): SeparatedEvents {
+  const byJob = new Map(expectations.map((expectation) => [expectation.job, expectation]))
   // A job that ended lately still expects the end of its problems, but an event belongs to the job that runs now.
   const newestFirst = expectations.toSorted((a, b) => b.from - a.from)
-  const expected: { of: Expectation; event: ClusterEvent }[] = []
+
+  const expected: SeparatedEvents['expected'] = []
   const unexpected: ClusterEvent[] = []
-  let pending = [...before]
+  let pending = [...pendingBefore]
+
   for (const event of events) {
     const isEnded = endedBy(event)
-    const isOver = (problem: PendingProblem) => isEnded(problemOf(problem.event)!)
+    const ended = pending.filter((problem) => isEnded(problemOf(problem.event)!))
     const hasNoProblem = problems.length === 0 && !unexpected.some(isProblem)
-    const of =
-      newestFirst.find((one) => isExpected(event, one, { pending, hasNoProblem })) ??
-      byJob.get(pending.find(isOver)?.job ?? '')
-    pending = pending.filter((problem) => !isOver(problem))
-    if (of) expected.push({ of, event })
-    if (of && isProblem(event)) pending.push({ job: of.job, event })
-    if (!of || problems.some(isEnded)) unexpected.push(markDuringJob(event, expectations))
+
+    // The end of an expected problem belongs to the job that caused it, even if that job expects nothing any more.
+    const expectation =
+      newestFirst.find((candidate) => isExpected(event, candidate, { pending, hasNoProblem })) ??
+      byJob.get(ended[0]?.job ?? '')
+
+    pending = pending.filter((problem) => !ended.includes(problem))
+    if (expectation) {
+      expected.push({ of: expectation, event })
+      if (isProblem(event)) pending.push({ job: expectation.job, event })
+    }
+    if (!expectation || problems.some(isEnded)) unexpected.push(markDuringJob(event, expectations))
   }
-  const isLate = ({ job, event }: PendingProblem) => {
-    const of = byJob.get(job)
-    return now >= (of?.overBy ?? 0) && !(of?.succeeded && remains(event, of))
+
+  const late = pending.filter(({ job, event }) => isLate(event, byJob.get(job), now))
+  return {
+    expected,
+    unexpected: [...late.map(markLate), ...unexpected],
+    pending: pending.filter((problem) => !late.includes(problem)),
   }
-  // `planned` would lower the severity, but a problem that lasts too long was not planned.
-  const late = pending.filter(isLate).map(({ job, event: { planned: _, ...event } }) => {
-    return { ...event, beyond: { job, why: 'late' as const } }
-  })
-  return { expected, unexpected: [...late, ...unexpected], pending: pending.filter((one) => !isLate(one)) }
+}
+
+function isLate(problem: ClusterEvent, expectation: Expectation | undefined, now: number): boolean {
+  if (!expectation) return true
+  if (expectation.succeeded && isMeantToRemain(problem, expectation)) return false
+  return now >= expectation.overBy
+}
+
+/** `planned` would lower the severity, but a problem that lasts too long was not planned. */
+function markLate({ job, event }: PendingProblem): ClusterEvent {
+  const { planned: _, ...unplanned } = event
+  return { ...unplanned, beyond: { job, why: 'late' } }
 }
 
 interface Situation {
@@ -65,41 +88,48 @@ interface Situation {
 }
 
 /** Problems are expected only while the job runs. Shortly after it, their end is expected too, unless something else is wrong. */
-function isExpected(event: ClusterEvent, of: Expectation, { pending, hasNoProblem }: Situation): boolean {
+function isExpected(event: ClusterEvent, expectation: Expectation, { pending, hasNoProblem }: Situation): boolean {
   const seenAt = event.seenAt ?? 0
-  return of.changes.some((change) => {
-    if (!isOf(event, change) || seenAt < of.from) return false
-    if (seenAt < of.until) return true
+  const changes = expectation.changes.filter((change) => matchesChange(event, change))
+  if (changes.length === 0 || seenAt < expectation.from) return false
+  if (seenAt < expectation.until) return true
+
+  const isLasting = changes.some((change) => change.remains)
+  if (seenAt < expectation.overBy) {
     // A migration that the job has ordered is its own, whatever else is wrong.
-    const isOrderedMove = change.kinds.every((kind) => kind === 'guest.moved')
-    if (seenAt < of.overBy && (change.remains || isOrderedMove || (hasNoProblem && !isProblem(event)))) return true
-    // The job shut a node down for good, and HA fences it later: that belongs to the job as well.
-    return change.remains === true && pending.some(({ job, event: cause }) => job === of.job && remains(cause, of))
-  })
+    const isOrderedMove = changes.some(({ kinds }) => kinds.every((kind) => kind === 'guest.moved'))
+    const isRecovery = hasNoProblem && !isProblem(event)
+    if (isLasting || isOrderedMove || isRecovery) return true
+  }
+
+  // The job shut a node down for good, and HA fences it later: that belongs to the job as well.
+  const ownProblems = pending.filter(({ job }) => job === expectation.job)
+  return isLasting && ownProblems.some((problem) => isMeantToRemain(problem.event, expectation))
 }
 
-const isOf = (event: ClusterEvent, { kinds, nodes, guests, storages }: ExpectedChange): boolean =>
-  kinds.includes(event.kind) &&
-  isAmong(nodes, event.from ?? event.node) &&
-  isAmong(guests, event.guest) &&
-  isAmong(storages, event.storage)
+function matchesChange(event: ClusterEvent, { kinds, nodes, guests, storages }: ExpectedChange): boolean {
+  if (!kinds.includes(event.kind)) return false
+  return isAmong(nodes, event.from ?? event.node) && isAmong(guests, event.guest) && isAmong(storages, event.storage)
+}
 
 const isAmong = (names: readonly string[] | undefined, name: string | undefined) =>
   names === undefined || name === undefined || names.includes(name)
 
-const remains = (event: ClusterEvent, { changes }: Expectation) =>
-  changes.some((change) => change.remains && isOf(event, change))
+const isMeantToRemain = (event: ClusterEvent, { changes }: Expectation) =>
+  changes.some((change) => change.remains && matchesChange(event, change))
 
 const isProblem = (event: ClusterEvent) => problemOf(event) !== undefined
 
 /** Marks a problem that began while a job ran and that the job did not predict. */
 function markDuringJob(event: ClusterEvent, expectations: readonly Expectation[]): ClusterEvent {
+  if (!isProblem(event)) return event
+
   const seenAt = event.seenAt ?? 0
-  const of = isProblem(event) ? expectations.find(({ from, until }) => seenAt >= from && seenAt < until) : undefined
-  return of ? { ...event, beyond: { job: of.job, why: 'other' } } : event
+  const running = expectations.find(({ from, until }) => seenAt >= from && seenAt < until)
+  return running ? { ...event, beyond: { job: running.job, why: 'other' } } : event
 }
 
-/** What HA does with the guests of that node. If it fails in the end, the problem outlasts the job and is reported. */
+/** What HA does with the guests of a failed node. If it fails in the end, the problem outlasts the job and is reported. */
 const guestKinds: readonly EventKind[] = [
   'guest.running',
   'guest.moved',
@@ -125,14 +155,14 @@ interface LossOptions {
 export function changesOf({ node, kind, predictions }: Impact, options: LossOptions = {}): ExpectedChange[] {
   const { storages = [], staysOff = false, isOnlyWayIn = false } = options
   if (kind === 'storage') return [{ kinds: ['storage.lost', 'storage.back'], nodes: [node], storages }]
+
+  const nodeChange: ExpectedChange = { kinds: isOnlyWayIn ? [...nodeKinds, ...clusterKinds] : nodeKinds, nodes: [node] }
+  if (staysOff) nodeChange.remains = true
+
   const guests = predictions.map(({ sid }) => sid)
   const stranded = predictions.filter(({ outcome }) => outcome === 'down' || outcome === 'waits').map(({ sid }) => sid)
   return [
-    {
-      kinds: isOnlyWayIn ? [...nodeKinds, ...clusterKinds] : nodeKinds,
-      nodes: [node],
-      ...(staysOff ? { remains: true } : {}),
-    },
+    nodeChange,
     { kinds: ['guest.recovered', 'guest.frozen'], nodes: [node], guests },
     { kinds: guestKinds, guests },
     { kinds: strandedKinds, guests: stranded },

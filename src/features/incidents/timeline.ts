@@ -1,3 +1,4 @@
+/** The timeline of an incident: its events, what people did, and who was notified. Each entry has a line in the chat thread. */
 import type { Entry, Incident } from './incidents.ts'
 
 export const msBetween = (from: string, to: string): number => Date.parse(to) - Date.parse(from)
@@ -12,33 +13,39 @@ const withinMs = 5 * 60_000
 
 type NewEntry = Pick<Entry, 'at' | 'event' | 'act' | 'told'>
 
-/**
- * Adds an entry to the timeline.
- * @param sharesLine many events of this kind come at once: they share a line, so that they do not flood the channel
- */
-export function append(incident: Incident, entry: NewEntry, sharesLine = false): Incident {
-  const { timeline } = incident
-  const seq = (timeline.at(-1)?.seq ?? 0) + 1
-  const all = [...timeline, { seq, line: seq, ...entry, ...sharedLine(timeline, entry, seq, sharesLine) }]
-  if (all.length <= keepFirst + keepLast) return { ...incident, timeline: all }
-  const kept = [...all.slice(0, keepFirst), ...all.slice(-keepLast)]
-  return { ...incident, timeline: kept, left: (incident.left ?? 0) + all.length - kept.length }
+export interface AppendOptions {
+  /** Many events of this kind come at once: they share a line, so that they do not flood the channel. */
+  sharesLine?: boolean
 }
 
-/** The line that the entry shares with others; undefined: it has its own. */
-function sharedLine(
+export function append(incident: Incident, entry: NewEntry, options: AppendOptions = {}): Incident {
+  const { timeline } = incident
+  const seq = (timeline.at(-1)?.seq ?? 0) + 1
+  const all = [...timeline, { seq, line: seq, ...entry, ...findSharedLine(timeline, entry, seq, options) }]
+  if (all.length <= keepFirst + keepLast) return { ...incident, timeline: all }
+
+  const shortened = [...all.slice(0, keepFirst), ...all.slice(-keepLast)]
+  const omittedCount = all.length - shortened.length
+  return { ...incident, timeline: shortened, left: (incident.left ?? 0) + omittedCount }
+}
+
+/** The line that the entry shares with others, if it does. `crowd` counts the entries on that line so far. */
+function findSharedLine(
   timeline: readonly Entry[],
   { event, at }: NewEntry,
   seq: number,
-  sharesLine: boolean,
+  { sharesLine }: AppendOptions,
 ): Pick<Entry, 'line' | 'crowd'> | undefined {
   if (!event) return undefined
   const similar = timeline.filter(
     (entry) => entry.event?.kind === event.kind && Math.abs(msBetween(entry.at, at)) <= withinMs,
   )
+
   const shared = similar.findLast(({ crowd }) => crowd !== undefined)
   if (shared) return { line: shared.line, crowd: shared.crowd! + 1 }
-  return sharesLine || similar.length >= mostOwnLines ? { line: seq, crowd: 1 } : undefined
+
+  const beginsSharedLine = sharesLine || similar.length >= mostOwnLines
+  return beginsSharedLine ? { line: seq, crowd: 1 } : undefined
 }
 
 /** For every stored change; see `Incident.version`. */
