@@ -9,7 +9,6 @@ test('the bot learns the address of a node as soon as the status shows that it h
   const config = loadConfig({ role: 'bot', env: await installation.environment('nodes') })
   const nodes = openNodes(config, installation.folder)
   const proxmox = openViews({ config, nodes }).get('main')
-  onTestFinished(() => proxmox.close())
   const knownNames = () => nodes.get('main')!.members.map(({ name }) => name)
 
   const corosync = installation.sim.cluster.nodes[0]!.config.corosync!
