@@ -1,3 +1,4 @@
+/** What the steps of `quorum setup` for Slack, Discord and the web chat have in common. */
 import { apiUrl } from '../../config/network-kinds.ts'
 import type { Config } from '../../config.ts'
 import { closestMatches } from '../../core/parsing/closest-matches.ts'
@@ -23,28 +24,31 @@ export interface ChatAnswers {
   platform: Platform
   /** The keys of `chat.PLATFORM` that are no secret. Those without a value are not written. */
   settings: Record<string, string | string[] | undefined>
-  /** The keys that are, each with its variable in quorum.env. */
+  /** The secret keys, each with its variable in quorum.env. */
   secrets: { key: string; variable: string; value: string }[]
   admin: Named
   colleagues: Colleague[]
   channelId: string
 }
 
-const labelOf = ({ id, names }: Named): string => `${names[0]} (${id})`
+const describeNamed = ({ id, names }: Named): string => `${names[0]} (${id})`
 
 /** Only a whole name counts, and only if nobody else has it: the answer decides who becomes admin. */
 export function findByNameOrId(typed: string, candidates: Named[], say: Say): Named {
   const matches = candidates.filter(
     ({ id, names }) => id === typed || names.some((name) => name.toLowerCase() === typed.toLowerCase()),
   )
+
   const [match, another] = matches
-  if (another) throw new UserError(say('ambiguous', { typed, matches: matches.slice(0, 10).map(labelOf).join(', ') }))
+  if (another)
+    throw new UserError(say('ambiguous', { typed, matches: matches.slice(0, 10).map(describeNamed).join(', ') }))
   if (match) return match
+
   const similar = closestMatches(typed, [...new Set(candidates.flatMap(({ names }) => names))], 3).join(', ')
   throw new UserError(say(similar ? 'notFoundButSimilar' : 'notFound', { typed, similar }))
 }
 
-/** The name or ID in `@ana`, `#ops`, `slack:U123` or the link to a channel. */
+/** Reads the name or ID in `@ana`, `#ops`, `slack:U123` or the link to a channel. */
 export function readNameOrId(typed: string): string {
   const linked = /^https:\/\/[^/]+\/(?:archives|(?:client|channels)\/\w+)\/(\w+)/.exec(typed)?.[1]
   return linked ?? typed.replace(/^(?:[@#]|(?:slack|discord|web):)/, '')
@@ -54,24 +58,30 @@ export function adminQuestion(platform: Platform, { flags, say, installation }: 
   const { people, roles } = installation.config
   const admins = roles.filter(isFullAdminGrant).flatMap(({ who }) => who)
   const accounts = admins.flatMap((who) => people.find(({ name }) => name === who)?.ids ?? who)
+
   return {
     message: say(`${platform}Admin`),
     flag: '--admin',
     answer: flags.admin,
-    suggestion: firstIdOn(platform, accounts),
+    suggestion: findFirstId(platform, accounts),
   }
 }
 
 export function channelQuestion(platform: Platform, { flags, say, installation }: SetupContext): Question {
   const targets = installation.config.channels.flatMap(({ post }) => post)
-  return { message: say('channel'), flag: '--channel', answer: flags.channel, suggestion: firstIdOn(platform, targets) }
+  return {
+    message: say('channel'),
+    flag: '--channel',
+    answer: flags.channel,
+    suggestion: findFirstId(platform, targets),
+  }
 }
 
 const isFullAdminGrant = ({ role, clusters, channels, pools }: Config['roles'][number]): boolean =>
   role === 'admin' && !clusters && !channels && !pools
 
 /** Skips groups, such as `slack:*` and `discord:role:1`. */
-const firstIdOn = (platform: Platform, identities: string[]): string | undefined =>
+const findFirstId = (platform: Platform, identities: string[]): string | undefined =>
   identities.find((identity) => new RegExp(`^${platform}:[^:*]+$`).test(identity))?.split(':')[1]
 
 /** Applies the rule of the configuration before a token is sent there: https, or http on this machine. */

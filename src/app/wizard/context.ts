@@ -54,7 +54,7 @@ export function readToken(pasted: string, say: Say): string {
   return token
 }
 
-/** `read`, or else `read-2`, `read-3` and so on. */
+/** Finds the first free name of a series such as `read`, `read-2`, `read-3`. */
 export function findFreeName(wanted: string, takenNames: readonly string[]): string {
   const taken = new Set(takenNames.map((name) => name.toLowerCase()))
   let name = wanted

@@ -44,12 +44,14 @@ export function createFlagDialog(say: Say, print: (text: string) => void): Dialo
   async function ask<T>({ message, flag, answer, suggestion }: Question, accept: Accept<T>): Promise<T> {
     const value = answer || suggestion
     if (!value) throw new UserError(say('flagMissing', { flag, message }))
+
     try {
       return await accept(value)
     } catch (error) {
       throw error instanceof UserError ? new UserError(`${flag}: ${error.message}`) : error
     }
   }
+
   return {
     ask,
     askSecret: ask,

@@ -11,7 +11,7 @@ export function draftTeam(draft: Draft, { platform, admin, colleagues }: ChatAns
 
   for (const member of [{ ...admin, role: 'admin' as const }, ...colleagues]) {
     const name = draftPerson(draft, { platform, member, takenNames }, context)
-    const hasRole = holdersOf(member.role, context).some((who) => who === name || who === `${platform}:${member.id}`)
+    const hasRole = listHolders(member.role, context).some((who) => who === name || who === `${platform}:${member.id}`)
     if (!hasRole) draft.append(['roles'], { role: member.role, who: [name] })
     if (holds(member.role, 'operator')) responders.push(name)
 
@@ -30,6 +30,7 @@ function draftRotation(draft: Draft, responders: string[], { dialog, say, instal
 
   const everyone = [...new Set([...current, ...responders])]
   if (everyone.length === current.length) return
+
   // Another person would shift every turn of a rotation that people already rely on.
   if (current.length > 1) {
     dialog.info(say('rotationKept'))
@@ -40,7 +41,7 @@ function draftRotation(draft: Draft, responders: string[], { dialog, say, instal
   if (hasColleagues) dialog.info(say('planRotation', { names: everyone.join(', ') }))
 }
 
-const holdersOf = (role: Role, { installation }: SetupContext): string[] =>
+const listHolders = (role: Role, { installation }: SetupContext): string[] =>
   installation.config.roles.filter((grant) => holds(grant.role, role) && isUnlimited(grant)).flatMap(({ who }) => who)
 
 /** Returns the name under `people`, and adds a new one to `takenNames`. */
@@ -56,19 +57,21 @@ function draftPerson(
   if (listed) return listed.name
 
   const words = member.names[0]?.slice(0, 50).match(/[\p{L}\p{N}]+/gu)
-  const wanted = words?.join('.') ?? member.role
-  const namesake = people.find(({ name, ids }) => name === wanted && !ids.some((id) => id.startsWith(platform)))
+  const wantedName = words?.join('.') ?? member.role
+
+  const namesake = people.find(({ name, ids }) => name === wantedName && !ids.some((id) => id.startsWith(platform)))
   const namesakeRoles = roles
-    .filter((grant) => isUnlimited(grant) && grant.who.includes(wanted))
+    .filter((grant) => isUnlimited(grant) && grant.who.includes(wantedName))
     .map(({ role }) => role)
   const hasSameRole = namesakeRoles.includes(member.role) && namesakeRoles.every((role) => holds(member.role, role))
+
   // As two people, somebody with accounts in two chats could approve their own requests.
   if (namesake && hasSameRole) {
     draft.append(['people', people.indexOf(namesake), 'ids'], account)
     return namesake.name
   }
 
-  const name = findFreeName(wanted, takenNames)
+  const name = findFreeName(wantedName, takenNames)
   if (namesake) dialog.warn(say('namesake', { name, other: namesake.name }))
   takenNames.push(name)
   draft.append(['people'], { name, ids: [account], language: flags.language })

@@ -16,7 +16,7 @@ export interface Installation {
   envText: string
   /** The variables of the shell, which win over those of quorum.env. */
   shellEnv: Env
-  /** The variables of both. */
+  /** The variables of the shell and of quorum.env together. */
   env: Env
   config: Pick<Config, 'clusters' | 'channels' | 'people' | 'roles'> & {
     chat: Partial<Config['chat']>
@@ -24,7 +24,7 @@ export interface Installation {
   }
 }
 
-const limitBytes = 1024 * 1024
+const maxFileBytes = 1024 * 1024
 
 /** Fails before the first question if the files have faults or could not be written. */
 export function readInstallation(shellEnv: Env, say: Say): Installation {
@@ -35,20 +35,23 @@ export function readInstallation(shellEnv: Env, say: Say): Installation {
   } catch (error) {
     throw new UserError(say('folderUnwritable', { folder, why: reason(error) }))
   }
+
   const envPath = join(folder, 'quorum.env')
   const [configText = '', envText = ''] = [configPath, envPath].map((path) => (existsSync(path) ? readText(path) : ''))
   const env = { ...shellEnv, ...readEnvFile(shellEnv) }
+
   return { configPath, configText, envPath, envText, shellEnv, env, config: readConfig(configText, configPath, env) }
 }
 
 export function readText(path: string): string {
-  const read = readTextFile(path, limitBytes)
-  if ('cause' in read) throw new UserError(`${path}: ${describeFileProblem(read, limitBytes)}`)
+  const read = readTextFile(path, maxFileBytes)
+  if ('cause' in read) throw new UserError(`${path}: ${describeFileProblem(read, maxFileBytes)}`)
   return read.text
 }
 
 function readConfig(text: string, path: string, env: Env): Installation['config'] {
   if (text.trim() === '') return { clusters: [], channels: [], people: [], roles: [], chat: {}, oncall: {} }
+
   // A file that was written for the lab has no cluster yet.
   const hasClusters = 'clusters' in Object(readSource(text).source?.data)
   return loadConfig({ role: hasClusters ? 'tool' : 'lab', env, path })

@@ -19,7 +19,7 @@ import { saveDraft } from './save.ts'
 import { type Say, textsIn } from './texts.ts'
 import { chooseTrust, confirmCertificate } from './trust.ts'
 
-/** Every answer, tested. Apart from the test message, nothing has been changed for it yet. */
+/** Holds every answer, each of them tested. Apart from the test message, nothing has been changed for it yet. */
 interface Plan {
   context: SetupContext
   cluster: ClusterNodes
@@ -36,6 +36,7 @@ export async function runSetup(flags: SetupFlags, dialog: Dialog, shellEnv: Env)
   const say = textsIn(flags.language)
   const context = { flags, dialog, say, installation: readInstallation(shellEnv, say) }
   const plan = await askForPlan(context).catch((error) => Promise.reject(describeFailure(error, [], say)))
+
   // Stopping now would leave tokens whose secrets are saved nowhere.
   const refuseToStop = (): void => dialog.warn(say('finishing'))
   for (const signal of stopSignals) process.on(signal, refuseToStop)
@@ -44,6 +45,7 @@ export async function runSetup(flags: SetupFlags, dialog: Dialog, shellEnv: Env)
   } finally {
     for (const signal of stopSignals) process.off(signal, refuseToStop)
   }
+
   reportResult(plan)
 }
 
@@ -61,6 +63,7 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
   const chat = await askForChat(context)
   if (chat !== 'keep') draftChat(draft, chat, cluster.name, context)
   if (installation.configText.trim() === '') draftFirstSettings(draft, context)
+
   await dialog.confirmChanges(say(access.method === 'login' ? 'confirmAccountAndFiles' : 'confirmFiles'))
   return { context, cluster, node, access, chat, draft }
 }
@@ -80,6 +83,7 @@ function applyPlan({ context, cluster, node, access, draft }: Plan): Promise<voi
         access.method === 'login' ? await provideAccount(client, access.validTokens, rollback) : access.tokens
       await requireReadAccess(node, tokens.read, say)
       await warnOfMissingPrivileges(node, tokens.act, context)
+
       draftTokens(draft, cluster, tokens, context)
       saveDraft(draft, installation)
       dialog.success(say('tokensTested', { tokens: [...new Set([tokens.read.id, tokens.act.id])].join(', ') }))
@@ -98,6 +102,7 @@ async function warnOfMissingPrivileges(
   const [needed, permissions] = await withSetupClient(node, { token }, (client) =>
     Promise.all([readNeededPrivileges(client), client.permissions()]),
   )
+
   const granted = new Set(Object.values(permissions).flatMap(Object.keys))
   const missing = needed.filter((privilege) => !granted.has(privilege)).join(', ')
   if (missing) dialog.warn(say('privilegesMissing', { token: token.id, missing }))
@@ -112,14 +117,18 @@ function describeFailure(error: unknown, remainingLines: string[], say: Say): Us
 function reportResult({ context: { dialog, say, installation }, chat, draft }: Plan): void {
   const { configPath, envPath, shellEnv } = installation
   dialog.success(say('saved', { configPath, envPath }))
+
   for (const [name, value] of Object.entries(draft.variables)) {
     // The key of the shell is the one that was saved, though perhaps in another encoding.
-    if (name !== 'QUORUM_KEY' && (shellEnv[name] ?? value) !== value) dialog.warn(say('shadowed', { name }))
+    const isShadowed = name !== 'QUORUM_KEY' && (shellEnv[name] ?? value) !== value
+    if (isShadowed) dialog.warn(say('shadowed', { name }))
   }
+
   if (chat !== 'keep') {
     const signInLines = chat.colleagues.map(({ id }) => `quorum web-login ${id}`).join('\n')
     if (chat.platform === 'web' && signInLines) dialog.info(say('colleaguesSignIn', { lines: signInLines }))
     dialog.info(say('teamLater'))
   }
+
   dialog.finish(chat === 'keep' ? say('keepNext') : say(`${chat.platform}Next`, { name: chat.admin.id }))
 }

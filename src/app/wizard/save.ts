@@ -1,3 +1,4 @@
+/** Writes the files of `quorum setup`: all of them, or none. */
 import {
   chmodSync,
   chownSync,
@@ -16,8 +17,8 @@ import type { Draft, DraftFile } from './draft.ts'
 import type { Installation } from './installation.ts'
 
 /** A link is followed, so that it still leads to the file afterwards. */
-const targetOf = (path: string): string => (existsSync(path) ? realpathSync(path) : path)
-const temporaryOf = (path: string): string => `${targetOf(path)}.${process.pid}.new`
+const resolveLink = (path: string): string => (existsSync(path) ? realpathSync(path) : path)
+const temporaryPathFor = (path: string): string => `${resolveLink(path)}.${process.pid}.new`
 
 /** The files get their names only when all are on disk and the configuration loads, so a full disk changes none of them. */
 export function saveDraft(draft: Draft, { configPath, envPath, env }: Installation): void {
@@ -28,26 +29,30 @@ export function saveDraft(draft: Draft, { configPath, envPath, env }: Installati
     { path: configPath, text: draft.configText, mode: configMode },
   ]
   const newFolders = files.map(({ path }) => dirname(path)).filter((folder) => !existsSync(folder))
+
   try {
     for (const folder of newFolders) {
       mkdirSync(folder)
       // The user of a container must be able to read the certificate, whatever the umask is.
       chmodSync(folder, 0o755)
     }
+
     for (const file of files) writeTemporary(file)
-    loadConfig({ role: 'tool', env: { ...env, ...draft.variables }, path: temporaryOf(configPath) })
+    loadConfig({ role: 'tool', env: { ...env, ...draft.variables }, path: temporaryPathFor(configPath) })
   } catch (error) {
-    for (const temporary of files.map(({ path }) => temporaryOf(path)).filter(existsSync)) rmSync(temporary)
+    for (const temporary of files.map(({ path }) => temporaryPathFor(path)).filter(existsSync)) rmSync(temporary)
     for (const folder of newFolders.filter(existsSync)) rmdirSync(folder)
     throw error
   }
-  for (const { path } of files) renameSync(temporaryOf(path), targetOf(path))
+
+  for (const { path } of files) renameSync(temporaryPathFor(path), resolveLink(path))
 }
 
 function writeTemporary({ path, text, mode }: DraftFile): void {
-  const temporary = temporaryOf(path)
+  const temporary = temporaryPathFor(path)
   writeFileSync(temporary, text, { flag: 'wx', mode: 0o600, flush: true })
   chmodSync(temporary, mode)
+
   // After `sudo quorum setup`, the user of the service must still be able to read its files.
   const replaced = statSync(path, { throwIfNoEntry: false })
   if (replaced && process.getuid?.() === 0) chownSync(temporary, replaced.uid, replaced.gid)

@@ -1,3 +1,4 @@
+/** The step of `quorum setup` that connects Slack: the app's tokens, the people and the channel. */
 import { manifest, newAppLink } from '../../chat/slack/manifest.ts'
 import { lookAtTokens } from '../../chat/slack/scopes.ts'
 import { listCandidates, postText, type SlackWorkspace } from '../../chat/slack/setup.ts'
@@ -22,6 +23,7 @@ export async function askForSlack(context: SetupContext): Promise<ChatAnswers> {
   const { flags, dialog, say, installation } = context
   const workspace = await askForBotToken(context)
   const secrets = [{ key: 'botToken', variable: 'SLACK_BOT_TOKEN', value: workspace.botToken.reveal() }]
+
   const saved = installation.config.chat.slack
   const usesSocketMode = flags.slackAppToken || saved?.appToken || !saved?.signingSecret
   if (usesSocketMode) {
@@ -30,17 +32,16 @@ export async function askForSlack(context: SetupContext): Promise<ChatAnswers> {
   dialog.success(say('slackConnected'))
 
   const people = await askForPeople('slack', context, async (nameOrId) => {
-    return findByNameOrId(
-      nameOrId,
-      await listCandidates(workspace, nameOrId).catch(refuseWith(say, 'memberUnread')),
-      say,
-    )
+    const candidates = await listCandidates(workspace, nameOrId).catch(refuseWith(say, 'memberUnread'))
+    return findByNameOrId(nameOrId, candidates, say)
   })
+
   dialog.info(say('slackInvite'))
   const channelId = await dialog.ask(channelQuestion('slack', context), (typed) =>
     postText(workspace, readNameOrId(typed), say('testMessage')).catch(refuseWith(say, 'slackPostFailed')),
   )
   dialog.success(say('testMessageSent'))
+
   return { platform: 'slack', settings: { apiUrl: workspace.apiUrl }, secrets, ...people, channelId }
 }
 
@@ -52,7 +53,9 @@ function askForBotToken({ flags, dialog, say, installation }: SetupContext): Pro
     dialog.info(say('slackCreate'))
     dialog.link(newAppLink(manifest({ socketMode: true })))
   }
+
   const question = { message: say('slackBotToken'), flag: '--slack-bot-token (SLACK_BOT_TOKEN)', answer }
+
   return dialog.askSecret(question, async (pasted) => {
     if (rotatingTokenPrefix.test(readToken(pasted, say))) throw new UserError(say('slackTokenRotation'))
 

@@ -22,7 +22,7 @@ export function openTerminalDialog(
     return message.replace(/^(?!pveum).+/gm, (line) => line.replace(fullRow, '$1\n'))
   }
 
-  async function answerTo<T>(prompt: Promise<T | symbol>): Promise<T> {
+  async function awaitAnswer<T>(prompt: Promise<T | symbol>): Promise<T> {
     const answer = await prompt
     if (typeof answer === 'symbol') throw new Cancelled(say('cancelled'))
     return answer
@@ -35,7 +35,7 @@ export function openTerminalDialog(
   ): Promise<T> {
     let answer = question.answer ?? ''
     for (;;) {
-      while (!answer) answer = await answerTo(prompt())
+      while (!answer) answer = await awaitAnswer(prompt())
       try {
         return await accept(answer)
       } catch (error) {
@@ -47,7 +47,7 @@ export function openTerminalDialog(
   }
 
   async function requireYes(options: { message: string; initialValue: boolean }): Promise<void> {
-    const isYes = await answerTo(confirm({ ...streams, ...options, active: say('yes'), inactive: 'No' }))
+    const isYes = await awaitAnswer(confirm({ ...streams, ...options, active: say('yes'), inactive: 'No' }))
     if (!isYes) throw new Cancelled(say('cancelled'))
   }
 
@@ -66,9 +66,8 @@ export function openTerminalDialog(
       askUntilAccepted(question, () => password({ ...streams, message: question.message }), accept),
     async choose<T extends string>(message: string, choices: readonly Choice<T>[]): Promise<T> {
       // The library has its instructions in English only.
-      return (await answerTo(
-        select<string>({ ...streams, message, options: [...choices], showInstructions: false }),
-      )) as T
+      const prompt = select<string>({ ...streams, message, options: [...choices], showInstructions: false })
+      return (await awaitAnswer(prompt)) as T
     },
     confirmChanges: (message) => requireYes({ message, initialValue: true }),
     confirmTrust: (message) => requireYes({ message, initialValue: false }),
