@@ -12,26 +12,29 @@ export type DialogForms = Pick<Forms, keyof Forms>
 const inConversation = <T extends Speaker>(asker: T): T => ({ ...asker, target: conversationOf(asker.identity) })
 
 export function routeForms(forms: Forms, services: DispatchServices, router: Router): DialogForms {
-  async function formsOfStudent(student: string): Promise<Forms | undefined> {
-    const own = await router.servicesOf(student)
-    return own && new Forms(own, own.clusters.get)
+  async function findStudentForms(student: string): Promise<Forms | undefined> {
+    const studentServices = await router.servicesOf(student)
+    return studentServices && new Forms(studentServices, studentServices.clusters.get)
   }
-  async function formsOfCard(key: string): Promise<Forms | undefined> {
+
+  async function findCardForms(key: string): Promise<Forms | undefined> {
     const student = (await services.outbox.find(key))?.student
-    return student === undefined ? forms : formsOfStudent(student)
+    return student === undefined ? forms : findStudentForms(student)
   }
+
   return {
-    async prepare(said) {
-      const group = groupOf(said.text, services)
+    async prepare(typedLine) {
+      const group = groupOf(typedLine.text, services)
       // The card of such a line has a button that opens the dialog.
       if (group === 'learn' || group === 'class') return undefined
-      if (!(await router.isPractice(said))) return forms.prepare(said)
-      return (await formsOfStudent(said.identity))?.prepare(inConversation(said))
+
+      if (!(await router.isPractice(typedLine))) return forms.prepare(typedLine)
+      return (await findStudentForms(typedLine.identity))?.prepare(inConversation(typedLine))
     },
-    reopen: async (asker) => (await formsOfCard(asker.card))?.reopen(asker),
-    check: async (card, sent) => (await formsOfCard(card))?.check(card, sent) ?? {},
-    choices: async (asker, field, typed) => (await formsOfCard(asker.card))?.choices(asker, field, typed) ?? [],
-    waits: async (card) => (await formsOfCard(card))?.waits(card) ?? false,
+    reopen: async (asker) => (await findCardForms(asker.card))?.reopen(asker),
+    check: async (card, sent) => (await findCardForms(card))?.check(card, sent) ?? {},
+    choices: async (asker, field, typed) => (await findCardForms(asker.card))?.choices(asker, field, typed) ?? [],
+    waits: async (card) => (await findCardForms(card))?.waits(card) ?? false,
   }
 }
 
@@ -39,24 +42,27 @@ export function routeNoteForm(services: DispatchServices, router: Router): NoteF
   return async (click) => {
     const student = (await services.outbox.find(click.card))?.student
     if (student === undefined) return noteForm(click, services)
-    const own = await router.servicesOf(student)
-    return own && noteForm(inConversation(click), own)
+
+    const studentServices = await router.servicesOf(student)
+    return studentServices && noteForm(inConversation(click), studentServices)
   }
 }
 
 export function routeArgumentHelp(help: ArgumentHelp, router: Router): ArgumentHelp {
-  async function helpFor(speaker: Speaker): Promise<ArgumentHelp | undefined> {
+  async function chooseHelp(speaker: Speaker): Promise<ArgumentHelp | undefined> {
     if (!(await router.isPractice(speaker))) return help
-    const own = await router.servicesOf(speaker.identity)
-    if (!own) return undefined
+
+    const studentServices = await router.servicesOf(speaker.identity)
+    if (!studentServices) return undefined
     return argumentHelp({
-      ...own,
-      proxmox: own.clusters.get,
-      languageOf: async (identity) => (await own.preferences.language(identity)) ?? 'en',
+      ...studentServices,
+      proxmox: studentServices.clusters.get,
+      languageOf: async (identity) => (await studentServices.preferences.language(identity)) ?? 'en',
     })
   }
+
   return {
-    complete: async (ask) => (await helpFor(ask))?.complete(ask) ?? [],
-    missingFields: async (ask) => (await helpFor(ask))?.missingFields(ask),
+    complete: async (request) => (await chooseHelp(request))?.complete(request) ?? [],
+    missingFields: async (request) => (await chooseHelp(request))?.missingFields(request),
   }
 }

@@ -1,3 +1,4 @@
+/** Of several bot processes, the one that holds a lease in Redis runs the class. */
 import { repeat } from '../../core/repeat.ts'
 import { startInbox } from '../../engine/messaging/inbox.ts'
 import { takeover } from '../../engine/store/queues.ts'
@@ -5,7 +6,7 @@ import { ClassDispatch } from './class-dispatch.ts'
 import type { Host } from './installation.ts'
 import type { Registry } from './registry.ts'
 
-/** KEYS lease; ARGV holder milliseconds. Takes or extends the lease, and returns 1 to its holder. */
+/** Takes or extends the lease `KEYS[1]` for the holder `ARGV[1]`, by `ARGV[2]` milliseconds. Returns 1 if that holder has it. */
 const holdScript = `
 if (redis.call('GET', KEYS[1]) or ARGV[1]) ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
@@ -30,6 +31,7 @@ export async function hostClass(host: Host, registry: Registry): Promise<{ close
     const isHolder = (await requestRedis.eval(holdScript, 1, leaseKey, holder, takeoverMs)) === 1
     if (isHolder === registry.isOpen) return
     if (!isHolder) return stopHosting()
+
     await registry.open()
     inbox = startInbox({ ...inboxOptions, dispatch: new ClassDispatch(host, registry) })
   }
@@ -42,8 +44,10 @@ export async function hostClass(host: Host, registry: Registry): Promise<{ close
   const { signal } = stopping
   const onError = ({ message }: Error): void => log.warn({ error: message }, 'classroom')
   await followLease().catch(onError)
+
   const leasing = repeat(followLease, { everyMs: takeoverMs / 4, signal, onError })
   void repeat(() => registry.maintain(Date.now()), { everyMs: saveEveryMs, signal, onError })
+
   return {
     async close(): Promise<void> {
       stopping.abort()

@@ -20,11 +20,11 @@ import { Registry } from './registry.ts'
 export interface Router {
   /** Absent while the course is switched off. */
   registry?: Registry
-  say(said: TypedLine): Promise<void>
+  say(typed: TypedLine): Promise<void>
   click(clicked: Click): Promise<void>
   /** Whether what this person types in this place must stay away from the installation's clusters. */
   isPractice(speaker: Speaker): Promise<boolean>
-  /** Undefined unless this process runs a cluster for that student. */
+  /** Finds the services of a student's cluster, if this process runs it. */
   servicesOf(student: Identity): Promise<DispatchServices | undefined>
   close(): Promise<void>
 }
@@ -34,6 +34,7 @@ const courseGroups = ['learn', 'class']
 export async function openRouter(host: Host, membership: Membership): Promise<Router> {
   const { services, runtime } = host
   if (!runtime.config.classroom) return withoutCourse(services)
+
   const dispatch = new Dispatch({ ...services, hasCourse: true })
   const registry = new Registry(host, runtime.config.classroom, membership)
   const classInbox = new Inbox(runtime.queueRedis, classPrefixOf(host), runtime.seal)
@@ -61,18 +62,21 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
     registry,
     isPractice,
     servicesOf: async (student) => (await registry.seatOf(student)?.open())?.services,
-    async say(said): Promise<void> {
-      if (isClassLine(said.text) || (await isPractice(said))) await classInbox.said(said)
-      else await dispatch.say(said)
+    async say(typed): Promise<void> {
+      if (isClassLine(typed.text) || (await isPractice(typed))) await classInbox.said(typed)
+      else await dispatch.say(typed)
     },
     /** The card decides, not the place: a real alert in a student's direct messages keeps its real buttons. */
     async click(clicked): Promise<void> {
       const card = await services.outbox.find(clicked.card)
       if (card?.student !== undefined) return classInbox.clicked(clicked)
+
       const line = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
       if (line !== undefined && isClassLine(line)) return classInbox.said({ ...clicked, text: line })
+
       const pending = await services.pendingOrders.find(originalCard(clicked.card))
       if (pending?.order.path.startsWith('class ')) return classInbox.clicked(clicked)
+
       await dispatch.click(clicked)
     },
     async close(): Promise<void> {
@@ -87,10 +91,11 @@ function withoutCourse(services: DispatchServices): Router {
   const dispatch = new Dispatch(services)
   const isOwnChannel = ({ identity, target }: Speaker): boolean =>
     isCourseChannel(target) && target === conversationOf(identity)
+
   return {
     isPractice: async (speaker) => isOwnChannel(speaker),
     servicesOf: async () => undefined,
-    say: (said) => (isOwnChannel(said) ? refuse(said, services, 'course-off') : dispatch.say(said)),
+    say: (typed) => (isOwnChannel(typed) ? refuse(typed, services, 'course-off') : dispatch.say(typed)),
     async click(clicked): Promise<void> {
       const card = await services.outbox.find(clicked.card)
       if (card?.student === undefined) await dispatch.click(clicked)

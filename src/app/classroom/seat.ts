@@ -29,6 +29,7 @@ export class Seat {
     this.#usedAtMs = Date.now()
     return this.queue.run(async () => {
       if (this.#isClosed) throw new Error('the student has been removed, or the class has ended')
+
       const result = await work(await this.#currentLab())
       // After a reset, the new cluster is prepared while the student reads the answer.
       await this.#currentLab()
@@ -36,7 +37,7 @@ export class Seat {
     })
   }
 
-  /** The lab, without waiting for commands: for the page, forms and completion. */
+  /** Returns the lab without waiting for running commands, as the page, forms and completion need it. */
   async open(): Promise<StudentLab> {
     this.#usedAtMs = Date.now()
     return this.#lab && !this.#lab.isReplaced ? this.#lab : this.use((lab) => lab)
@@ -67,6 +68,7 @@ export class Seat {
 
   async #currentLab(): Promise<StudentLab> {
     if (this.#lab?.isReplaced) await this.#stop()
+
     // The simulator is loaded with the first student.
     const { StudentLab } = await import('./student-lab.ts')
     this.#lab ??= await labStarts.run(() => StudentLab.start(this.#host, this.#files, this.record))

@@ -21,13 +21,15 @@ export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { cl
     mayRead: async (identity, channel) =>
       isPrivate(channel) ? isOwnChannel(identity, channel) : ports.mayRead(identity, channel),
     mayWrite: (identity, channel) => !isPrivate(channel) || isOwnChannel(identity, channel),
-    async complete(ask) {
-      if (!isCourseChannel(ask.channel)) return ports.complete(ask)
-      const lab = await registry.seatOf(ask.identity)?.open()
+    async complete(request) {
+      if (!isCourseChannel(request.channel)) return ports.complete(request)
+
+      const lab = await registry.seatOf(request.identity)?.open()
       if (!lab) return []
-      const language = (await lab.services.preferences.language(ask.identity)) ?? 'en'
+
+      const language = (await lab.services.preferences.language(request.identity)) ?? 'en'
       const proxmox = lab.student.cluster.proxmox()
-      return complete(ask.text, lab.services.catalogue, {
+      return complete(request.text, lab.services.catalogue, {
         language,
         proxmox,
         lists: lab.services,
@@ -53,10 +55,12 @@ export function withJoining(ports: WebPorts, registry: Registry, keys: ClassKeys
 function classroomPorts(registry: Registry): ClassroomPorts {
   async function requireSeat(identity: string): Promise<Seat> {
     if (!registry.isOpen) throw new ApiFault('class-elsewhere')
+
     const seat = registry.seatOf(identity)
     if (!seat || !(await registry.mayStudy(identity))) throw new ApiFault('not-started')
     return seat
   }
+
   return {
     async member(identity) {
       const { name, personalPin } = registry.seatOf(identity)?.record ?? {}
@@ -79,6 +83,7 @@ function classroomPorts(registry: Registry): ClassroomPorts {
     cluster: async (identity) => (await (await requireSeat(identity)).open()).student.cluster,
     roster(language) {
       if (!registry.isOpen) throw new ApiFault('class-elsewhere')
+
       const students = registry.students()
       const personalPins = students.flatMap(({ name, personalPin }) => (personalPin ? [[name, personalPin]] : []))
       return { size: registry.size, table: progressTable(students, language), personalPins }
