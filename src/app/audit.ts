@@ -41,13 +41,14 @@ export function openAudit(options: {
 }): Audit {
   const { redis, prefix } = options
   const chain = new Chain(options.key, prefix)
-  const personOf = (identity: string) => options.access?.person(identity)?.name
+  const findPersonName = (identity: string) => options.access?.person(identity)?.name
   const log = new AuditLog({
     redis,
     prefix,
     now: Date.now,
-    link: (entry, at, head) => chain.link(entry, at, head, personOf),
+    link: (entry, at, head) => chain.link(entry, at, head, findPersonName),
   })
+
   const file = new HeadFile(join(options.dataDir, 'audit-head.log'), prefix)
   const archive = new Archive(join(options.dataDir, `audit-${prefix}`), chain)
   return { log, file, archive, trail: new Trail(chain, log, () => file.heads(), archive) }
@@ -55,14 +56,18 @@ export function openAudit(options: {
 
 const reportEveryMs = 3600_000
 
-/** Logs and records a value with a wrong signature. Each kind once an hour, since a forged value is read again and again. */
+/** Logs and records a value with a wrong signature. Each kind is reported once an hour, since a forged value is read again and again. */
 export function reportBadSignatures({ audit, log }: Pick<Runtime, 'audit' | 'log'>): (purpose: string) => void {
   const reportedAt = new Map<string, number>()
   return (purpose) => {
-    // The rest can be the name of a field, which the forger has chosen.
+    // Only the first word is used: the rest can be the name of a field, which the forger has chosen.
     const [kind = ''] = purpose.split(' ')
     // A cookie does not come from Redis: anybody can send a wrong one.
-    if (kind === 'web-session' || Date.now() - (reportedAt.get(kind) ?? 0) < reportEveryMs) return
+    if (kind === 'web-session') return
+
+    const wasReportedLately = Date.now() - (reportedAt.get(kind) ?? 0) < reportEveryMs
+    if (wasReportedLately) return
+
     reportedAt.set(kind, Date.now())
     log.error({ kind }, 'a value in Redis was not signed by this installation; ignored')
     audit.log.append({ kind: 'forged', result: `bad-signature-${kind}` }).catch(() => {})
@@ -95,6 +100,7 @@ async function reportLoss(runtime: Runtime, head: Head): Promise<void> {
   log.error({ head }, 'Redis has lost entries of the audit trail: quorum audit verify')
   audit.file.add(new Date().toISOString(), head)
   await recordLoss(queueRedis, prefix)
+
   if (!(await audit.log.first('loss', lossNoticeSeconds))) return
   await postWarning(runtime, `data-loss-${head}`, (language) => ({
     title: texts[language].lossTitle,
@@ -124,14 +130,17 @@ export function keepAudit({ audit, config, outbox, log, labTime }: Runtime): () 
           text: fill(say.headText, { head }),
           fields: [{ name: say.head, value: head }],
         }
+
         for (const target of post) {
           await outbox.put({ key: `audit-head-${day}-${target}`, target, message, order: CardStage.final })
         }
       }
     },
   })
+
   // Each lab has a new trail, which nobody can read after it has ended.
   if (labTime) return stopHeads
+
   const stopArchive = keepArchive({
     ...audit,
     length: () => audit.log.length(),
@@ -142,6 +151,7 @@ export function keepAudit({ audit, config, outbox, log, labTime }: Runtime): () 
     report: (error) =>
       log.error({ err: error }, 'the audit trail could not be copied to files, so it stays in Redis: check the disk'),
   })
+
   return () => {
     stopHeads()
     stopArchive()

@@ -26,7 +26,7 @@ import { createAccountSearch } from './team.ts'
 /** How long a confirmation or an approval stays open. */
 const decideWithinMs = 15 * 60_000
 
-/** Everything that commands and card buttons may use. */
+/** Puts together everything that commands and card buttons may use. services.ts describes the members. */
 export function dispatchServices(parts: {
   runtime: Runtime
   environment: Environment
@@ -40,13 +40,14 @@ export function dispatchServices(parts: {
   hostLooks: HostMeasurer
   checkRootAccess: DispatchServices['checkRootAccess']
   volumes: DispatchServices['volumes']
-  /** What has ended on all hosts. */
+  /** The jobs and orders that have ended on any host, according to the audit trail. */
   ends: Pick<AuditedJobEnds, 'of'>
   lab: boolean
 }): DispatchServices {
   const { runtime, readers, jobs } = parts
   const { config, queueRedis, prefix, seal } = runtime
   const hasEnded = async (id: string) => ((await runtime.ended.of(id)) ?? (await parts.ends.of(id))) !== undefined
+
   return {
     catalogue: runtime.catalogue,
     access: runtime.access,
@@ -65,6 +66,7 @@ export function dispatchServices(parts: {
     doctor: parts.doctor,
     async audit(entry) {
       await runtime.audit.log.append(entry)
+
       // The entry could be deleted from Redis before this host reads it there.
       const dropped = droppedOrderOf(entry)
       if (dropped) await runtime.ended.add(dropped, entry.kind)
@@ -87,12 +89,13 @@ export function dispatchServices(parts: {
     outbox: runtime.outbox,
     async once(about, change) {
       if (await hasEnded(about.card)) return
+
       await change()
       await runtime.audit.log.append({ ...about, kind: 'ended', result: 'ok' })
       await runtime.ended.add(about.card, 'ok')
     },
     pendingOrders: new RedisPendingOrders(queueRedis, prefix, seal, hasEnded),
-    approvals: (of) => config.approvals[of],
+    approvals: (approvalClass) => config.approvals[approvalClass],
     soloMs: config.approvals.soloMs,
     explain: explainer(config),
     report: runtime.report,

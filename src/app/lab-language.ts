@@ -34,10 +34,11 @@ export class LabLanguage {
   observe(handler: Handler, { preferences, catalogue }: DispatchServices): Handler {
     return {
       click: (clicked) => handler.click(clicked),
-      say: async (said) => {
-        this.noteBrowser(said.locales)
-        await handler.say(said)
-        const language = (await preferences.language(said.identity)) ?? languageOfLine(said.text, catalogue)
+      say: async (typed) => {
+        this.noteBrowser(typed.locales)
+        await handler.say(typed)
+
+        const language = (await preferences.language(typed.identity)) ?? languageOfLine(typed.text, catalogue)
         if (language) this.#write(language)
       },
     }

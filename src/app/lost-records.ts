@@ -18,6 +18,7 @@ export function watchForLostRecords(runtime: Runtime): () => void {
 async function checkUntil(stop: AbortSignal, runtime: Runtime): Promise<void> {
   const { seal, log } = runtime
   const onError = (error: unknown) => log.error({ err: error }, 'lost records could not be reported')
+
   while (!stop.aborted) {
     const lost = await seal.monitor.check()
     if (lost.length > 0) {
@@ -40,6 +41,7 @@ async function postNotice(lost: LostRecord[], runtime: Runtime): Promise<void> {
     if (await runtime.audit.log.first(`lost-${kind}`, noticeEverySeconds)) kinds.push(kind)
   }
   if (kinds.length === 0) return
+
   await postWarning(runtime, `lost-records-${randomUUID()}`, (language) => {
     const say = words[language].audit.lostRecords
     return { title: say.title, text: [say.text, ...kinds.map((kind) => `• ${say.kinds[kind]}`), say.hint].join('\n') }

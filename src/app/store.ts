@@ -1,3 +1,4 @@
+/** Migrates the data in Redis when a process starts, and reports the records that cannot be read. */
 import { fill } from '../core/language.ts'
 import { openStore } from '../engine/store/open-store.ts'
 import type { UnreadableRecord } from '../engine/store/records.ts'
@@ -25,6 +26,7 @@ export class UnreadableRecords {
   report(record: UnreadableRecord, runtime: Runtime): void {
     const name = `${record.kind} ${record.id}`
     if (this.#logged.has(name)) return
+
     this.#logged.add(name)
     runtime.log.error(record, 'a stored record cannot be read; skipped')
     announce(record.kind, runtime).catch((error) => runtime.report(error, { unreadable: name }))
@@ -34,6 +36,7 @@ export class UnreadableRecords {
 async function announce(kind: string, runtime: Runtime): Promise<void> {
   const result = `${kind.replaceAll(' ', '-')}-unreadable`
   if (!(await runtime.audit.log.first(result, noticeEverySeconds))) return
+
   await runtime.audit.log.append({ kind: 'lost', result })
   await postWarning(runtime, `${result}-${Date.now()}`, (language) => ({
     title: texts[language].title,
@@ -45,6 +48,7 @@ async function announce(kind: string, runtime: Runtime): Promise<void> {
 export async function migrateStore(runtime: Runtime, host: { key: Buffer; dataDir: string }): Promise<void> {
   const { queueRedis: redis, prefix, seal, log, audit, config } = runtime
   const unreadable = new UnreadableRecords()
+
   await openStore({
     ...host,
     redis,

@@ -1,3 +1,4 @@
+/** The team is the people and roles that admins add in the chat. They are stored in Redis, and extend those of quorum.yaml. */
 import { withTimeLimit } from '../chat/time-limit.ts'
 import type { ChatAccount } from '../cluster/access/find-colleague.ts'
 import type { Team, TeamStore } from '../cluster/access/team.ts'
@@ -8,7 +9,7 @@ import type { Redis } from '../engine/store/redis.ts'
 import type { Seal } from '../engine/store/seal.ts'
 import { SealedHash } from '../engine/store/sealed-hash.ts'
 
-const searchWithinMs = 5000
+const searchTimeoutMs = 5000
 
 export function openTeamStore({ redis, prefix, seal }: { redis: Redis; prefix: string; seal: Seal }): TeamStore {
   const hash = new SealedHash<TeamRecord>({ redis, seal, key: `${prefix}:team`, kind: 'team', purpose: 'team' })
@@ -37,7 +38,7 @@ export function createAccountSearch(
   log: { warn(about: object, text: string): void },
 ): Services['searchAccounts'] {
   return (platform, nameOrId) =>
-    withTimeLimit(searchWithinMs, searchAccounts(chat, platform, nameOrId)).catch((error: Error) => {
+    withTimeLimit(searchTimeoutMs, searchAccounts(chat, platform, nameOrId)).catch((error: Error) => {
       log.warn({ platform, error: error.message }, 'an account could not be looked up')
       return []
     })
@@ -58,6 +59,7 @@ async function searchAccounts(
   const { listServers, searchMembers } = await import('../chat/discord/setup.ts')
   const access = { token: discord.token, apiUrl: discord.apiUrl }
   const servers = discord.guilds.length > 0 ? discord.guilds : (await listServers(access)).map(({ id }) => id)
+
   // A server refuses the ID of somebody who is a member of another one only.
   const answers = await Promise.allSettled(servers.map((server) => searchMembers(access, server, nameOrId)))
   return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))

@@ -1,3 +1,4 @@
+/** Opens Quorum's stored data for `quorum backup` and `quorum restore`. */
 import { loadConfig, readEnvironment } from '../config.ts'
 import type { Language } from '../core/language.ts'
 import type { StoreLocation } from '../engine/store/backup.ts'
@@ -19,10 +20,12 @@ const texts = {
 export async function withStore(language: Language, work: (store: StoreLocation) => Promise<void>): Promise<void> {
   const { redis: address, dataDir } = readEnvironment()
   if (!address) throw new UserError(texts[language].noRedis)
+
   const { prefix } = loadConfig({ role: 'tool' }).redis
   const redis = await connectOnce(address).catch(() => {
     throw new UserError(texts[language].noAnswer)
   })
+
   try {
     await work({ redis, prefix, dataDir })
   } finally {
@@ -30,7 +33,7 @@ export async function withStore(language: Language, work: (store: StoreLocation)
   }
 }
 
-/** Such as `quorum-backup-2026-03-01-093000.jsonl.gz`, in UTC. */
-export function datedFileName(start: string): string {
-  return `${start}-${new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')}.jsonl.gz`
+/** Makes a name such as `quorum-backup-2026-03-01-093000.jsonl.gz`, in UTC. */
+export function datedFileName(baseName: string): string {
+  return `${baseName}-${new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')}.jsonl.gz`
 }

@@ -8,13 +8,13 @@ import type { Guest, Node, Proxmox, Resources, Task } from '../../proxmox/port.t
 /** Everybody who asks within this time gets the same answer of Proxmox, or the same failure. */
 const maxAgeMs = 5000
 const readTimeoutMs = 8000
-const mostGuestsPerList = 24
-const mostTasks = 10
+const maxGuestsPerList = 24
+const maxTasks = 10
 
 interface Snapshot {
   resources: Resources
   quorum: PanelQuorum
-  /** Undefined if they could not be read. */
+  /** The panel is shown without tasks if they could not be read. */
   tasks: Task[] | undefined
 }
 
@@ -55,7 +55,7 @@ export class ClusterOverviews {
     return seesWholeCluster ? describeWhole(name, snapshot) : describePools(name, snapshot.resources, pools)
   }
 
-  /** Undefined if the cluster does not answer. */
+  /** Reads the cluster once for everybody who asks. A cluster that does not answer gives no snapshot. */
   #readShared(name: string): Promise<Snapshot | undefined> {
     const { clusters, now } = this.#options
     const known = this.#reads.get(name)
@@ -98,7 +98,7 @@ function describeWhole(name: string, { resources, quorum, tasks }: Snapshot): Cl
   const nodes = resources.nodes.map((node) => describeNode(node, resources))
   const runningTasks = tasks
     ?.filter(({ endtime }) => endtime === undefined)
-    .slice(0, mostTasks)
+    .slice(0, maxTasks)
     .map(({ upid }) => ({ upid, status: 'running' }))
   return { kind: 'whole', name, quorum, nodes, tasks: runningTasks }
 }
@@ -133,10 +133,11 @@ function describeNode(node: Node, { guests, storages }: Resources): PanelNode {
 function listGuests(guests: Guest[], nodes: Node[]): PanelGuests {
   const onlineNodes = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
   const described = guests.map((guest) => describeGuest(guest, onlineNodes))
+
   const byVmid = (a: PanelGuest, b: PanelGuest): number => a.vmid - b.vmid
   const shown = described
     .sort((a, b) => Number(needsAttention(b)) - Number(needsAttention(a)) || byVmid(a, b))
-    .slice(0, mostGuestsPerList)
+    .slice(0, maxGuestsPerList)
     .sort(byVmid)
   return { shown, omittedCount: guests.length - shown.length }
 }

@@ -31,8 +31,8 @@ import type { Runtime } from '../runtime.ts'
 /** However many people open the tab, a cluster is read this often for each language and role. */
 const statusFreshMs = 15_000
 /** A cluster that does not answer must not hold back the incident about it. */
-const statusWithinMs = 5000
-const mostIncidents = 100
+const statusTimeoutMs = 5000
+const maxIncidents = 100
 
 interface Person extends Locale {
   identity: Identity
@@ -45,7 +45,7 @@ interface Status {
 
 const isInSlack = (target: Target): boolean => target.startsWith('slack:')
 
-/** Undefined if the work is refused. */
+/** Turns a refusal into no result, and lets other errors through. */
 async function unlessRefused<T>(work: Promise<T>): Promise<T | undefined> {
   try {
     return await work
@@ -65,7 +65,7 @@ export class HomeReader {
 
   constructor(services: DispatchServices, runtime: Runtime, lookOf: LookOf) {
     const { clusters, now, report } = services
-    const caching = { maxAgeMs: statusFreshMs, staleAfterMs: statusWithinMs, now }
+    const caching = { maxAgeMs: statusFreshMs, staleAfterMs: statusTimeoutMs, now }
     const cached = new Map(clusters.names.map((name) => [name, withCache(clusters.get(name), caching)]))
 
     this.#services = services
@@ -107,17 +107,17 @@ export class HomeReader {
     return { content, readAt }
   }
 
-  /** The answer of `status`. Undefined if this person may not ask for it. */
+  /** Reads the answer of `status`, if this person may ask for it. */
   async #readStatus(cluster: string, { identity, ...locale }: Person): Promise<Status | undefined> {
     const services = this.#services
-    const said = { event: 'home', identity, target: identity, text: `status cluster:${cluster}`, locales: [] }
-    const order = await unlessRefused(readOrder(said, locale, services))
+    const typed = { event: 'home', identity, target: identity, text: `status cluster:${cluster}`, locales: [] }
+    const order = await unlessRefused(readOrder(typed, locale, services))
     if (!order) return undefined
 
     const rights = await requesterRights(order, services)
     const key = JSON.stringify([cluster, locale, rights])
     const reading = this.#statuses.get(key, () => this.#askStatus(order))
-    const status = await withTimeLimit(statusWithinMs, reading).catch(() => undefined)
+    const status = await withTimeLimit(statusTimeoutMs, reading).catch(() => undefined)
     const title = fill(say('clusterSilent', [locale.language]), { name: cluster })
     return status ?? { message: { title, state: 'stale' }, readAt: services.now() }
   }
@@ -149,7 +149,7 @@ export class HomeReader {
       const channel = await findAsync(channels.posts(cluster).filter(isInSlack), async (channel) =>
         holds(await access.roleOf(person.identity, { cluster, channel }), 'viewer'),
       )
-      for (const incident of await incidents.list({ cluster, live: true, most: mostIncidents })) {
+      for (const incident of await incidents.list({ cluster, live: true, most: maxIncidents })) {
         const card = channel === undefined ? undefined : await this.#runtime.cards.get(cardKey(incident.id, channel))
         const text = [cluster, describeState(incident, reader), moment(Date.parse(incident.openedAt), person)]
         const state = card?.message.state ?? 'warning'
@@ -179,7 +179,7 @@ export class HomeReader {
     return entries.filter((entry) => entry !== undefined)
   }
 
-  /** Undefined if the order does not wait for this person. */
+  /** Describes an order, if it waits for this person. */
   async #describeWaiting(pending: PendingOrder, person: Person): Promise<HomeEntry | undefined> {
     const { access } = this.#services
     const { order, kind, solo, approvedBy, expiresAt } = pending

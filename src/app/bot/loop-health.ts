@@ -1,3 +1,4 @@
+/** Runs a `LoopMonitor` for each cluster, which notices when the workers no longer watch it or update its incidents. */
 import { repeat } from '../../core/repeat.ts'
 import type { Post } from '../../features/incidents/cards/post-incident.ts'
 import { LoopMonitor } from '../loop-health.ts'
@@ -15,6 +16,7 @@ export interface LoopHealth {
 export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Post[]): LoopHealth {
   const { queueRedis: redis, prefix, outbox, log } = runtime
   const stop = new AbortController()
+
   const monitors = runtime.config.clusters.map(({ name: cluster, pollMs }) => {
     const events = openEventLog(runtime, cluster)
     const monitor = new LoopMonitor({
@@ -27,20 +29,24 @@ export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Pos
       posts: postsOf(cluster),
       lastPolledAt: () => events.lastPolledAt(),
     })
+
     void repeat(() => monitor.check(), {
       everyMs: checkEveryMs,
       signal: stop.signal,
       onError: (error) => log.warn({ cluster, error: error.message }, 'the health of the watcher could not be checked'),
     })
+
     return { cluster, monitor }
   })
+
   return {
-    failingParts: () =>
-      Object.fromEntries(
-        monitors.flatMap(({ cluster, monitor }) =>
-          monitor.failing.map((loop) => [`${loop}:${cluster}`, false] as const),
-        ),
-      ),
+    failingParts() {
+      const parts: Record<string, false> = {}
+      for (const { cluster, monitor } of monitors) {
+        for (const loop of monitor.failing) parts[`${loop}:${cluster}`] = false
+      }
+      return parts
+    },
     stop: () => stop.abort(),
   }
 }

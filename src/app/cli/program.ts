@@ -134,13 +134,16 @@ export function createProgram(): Command {
     .version(readVersion())
     .helpCommand(false)
     .showHelpAfterError()
+
   const loaders = new Map<string, Subcommand['load']>()
   for (const { usage, summary, needs, load, isHidden = false } of subcommands) {
     const command = program.command(usage, { hidden: isHidden }).description(summary)
     loaders.set(command.name(), load)
+
     if (needs === 'nothing') continue
     command.hook('preAction', async () => (await import('./prepare-environment.ts')).preparations[needs]())
   }
+
   // Commander calls this before it parses the options of the subcommand, so they can still be added.
   return program.hook('preSubcommand', async (_program, command) => {
     const { configure } = await loaders.get(command.name())!()
