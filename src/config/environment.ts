@@ -21,7 +21,7 @@ export interface Environment {
   dataDir: string
   /** `LOG_LEVEL`, `info` unless set. */
   logLevel: LogLevel
-  /** False with `NO_COLOR` (https://no-color.org). */
+  /** `NO_COLOR` switches this off (https://no-color.org). */
   color: boolean
   /** `PORT`, which hosts like Heroku set: `http.listen` on every address, unless the file has another one. */
   port?: number | undefined
@@ -38,61 +38,68 @@ export function readEnvironment(env: Env): Environment {
   return environment
 }
 
-/** The same, but returns the faults and what could be read. */
+/** Reads the environment without throwing: it returns the faults, and what could be read. */
 export function examineEnvironment(env: Env): { environment: Environment; faults: Fault[] } {
   const faults: Fault[] = []
-  const read = <T extends object | string | number>(
+  const readVariable = <T extends object | string | number>(
     name: string,
     parse: (text: string) => T | Fault,
   ): T | undefined => {
     const text = env[name]
     if (!text) return undefined
+
     const parsed = parse(text)
     if (typeof parsed !== 'object' || !('says' in parsed)) return parsed as T
     faults.push(parsed)
     return undefined
   }
+
   const environment: Environment = {
     configPath: env.QUORUM_CONFIG || undefined,
-    redis: read('REDIS_URL', (text) => redisAddress(text)),
+    redis: readVariable('REDIS_URL', (text) => redisAddress(text)),
     dataDir: resolve(env.QUORUM_DATA || '.quorum'),
-    logLevel: read('LOG_LEVEL', logLevel) ?? 'info',
+    logLevel: readVariable('LOG_LEVEL', parseLogLevel) ?? 'info',
     color: !env.NO_COLOR,
-    port: read('PORT', port),
-    labControl: read('QUORUM_LAB_CONTROL', labControl),
-    takeoverMs: read('QUORUM_TAKEOVER_MS', takeoverMs),
+    port: readVariable('PORT', parsePort),
+    labControl: readVariable('QUORUM_LAB_CONTROL', parseLabControl),
+    takeoverMs: readVariable('QUORUM_TAKEOVER_MS', parseTakeoverMs),
   }
-  const ca = read('REDIS_CA', (text) => redisCa(text, environment.redis))
+
+  const ca = readVariable('REDIS_CA', (text) => readRedisCa(text, environment.redis))
   if (environment.redis && ca) environment.redis.ca = ca
-  read('QUORUM_KEY', (text) => keyBytes(text) ?? keyFault)
+
+  // The key is only checked here, so that its fault is listed with the others.
+  readVariable('QUORUM_KEY', (text) => keyBytes(text) ?? keyFault)
   return { environment, faults }
 }
 
-function logLevel(text: string): LogLevel | Fault {
+function parseLogLevel(text: string): LogLevel | Fault {
   const level = logLevels.find((known) => known === text.toLowerCase())
   if (level) return level
-  const meant = closestMatches(text, logLevels, 1)[0]
-  const hint = meant ? `Did you mean ${meant}?` : `Write one of ${logLevels.join(', ')}.`
+
+  const similarLevel = closestMatches(text, logLevels, 1)[0]
+  const hint = similarLevel ? `Did you mean ${similarLevel}?` : `Write one of ${logLevels.join(', ')}.`
   return outside('LOG_LEVEL', `must be one of ${logLevels.join(', ')}`, hint)
 }
 
-function port(text: string): number | Fault {
+function parsePort(text: string): number | Fault {
   const number = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN
   if (number <= 65_535) return number
   return outside('PORT', 'must be a port from 0 to 65535', 'Set PORT=8485, or unset it and write http.listen.')
 }
 
-function takeoverMs(text: string): number | Fault {
+function parseTakeoverMs(text: string): number | Fault {
   const ms = /^\d{4,5}$/.test(text) ? Number(text) : 0
   if (ms >= 1000 && ms <= 10_000) return ms
   return outside('QUORUM_TAKEOVER_MS', 'must be from 1000 to 10000 milliseconds', 'Unset it: only tests need it.')
 }
 
 /** Takes the certificates themselves too, because some hosts have variables but no files. */
-function redisCa(pemOrPath: string, redis: RedisAddress | undefined): string | Fault {
+function readRedisCa(pemOrPath: string, redis: RedisAddress | undefined): string | Fault {
   if (redis && !redis.tls) {
     return outside('REDIS_CA', 'is set, but REDIS_URL has no TLS', 'Begin REDIS_URL with rediss://, or unset REDIS_CA.')
   }
+
   try {
     const pem = pemOrPath.includes('-----BEGIN') ? pemOrPath : readFileSync(pemOrPath, 'utf8')
     new X509Certificate(pem)
@@ -103,9 +110,9 @@ function redisCa(pemOrPath: string, redis: RedisAddress | undefined): string | F
   }
 }
 
-function labControl(text: string): string | Fault {
-  const own = /^https?:\/\//.test(text) && URL.canParse(text) && isLoopback(hostOf(new URL(text)))
-  if (own) return text
+function parseLabControl(text: string): string | Fault {
+  const isLocalUrl = /^https?:\/\//.test(text) && URL.canParse(text) && isLoopback(hostOf(new URL(text)))
+  if (isLocalUrl) return text
   return outside(
     'QUORUM_LAB_CONTROL',
     "must be a URL of this machine's loopback",

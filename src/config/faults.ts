@@ -5,7 +5,7 @@ export interface Problem {
 }
 
 export interface Fault extends Problem {
-  /** From 1; 0 if the fault is not in the file, such as that of an environment variable. */
+  /** Lines count from 1. A fault that is not in the file, such as that of an environment variable, has 0. */
   line: number
   column: number
   /** `clusters[0].poll`, `probes["vm:100"].tcp`, or the name of an environment variable. */
@@ -29,17 +29,17 @@ export class ConfigFaults extends Error {
   constructor(faults: readonly Fault[], file = 'quorum.yaml') {
     const ordered = [...faults].sort((a, b) => a.line - b.line || a.column - b.column)
     const count = ordered.length === 1 ? 'a fault' : `${ordered.length} faults`
-    super([`The configuration has ${count}:`, ...ordered.map((fault) => paragraph(fault, file))].join('\n\n'))
+    super([`The configuration has ${count}:`, ...ordered.map((fault) => describeFault(fault, file))].join('\n\n'))
     this.faults = ordered
   }
 }
 
-function paragraph({ line, column, path, says, hint }: Fault, file: string): string {
+function describeFault({ line, column, path, says, hint }: Fault, file: string): string {
   const where = line > 0 ? `${file}:${line}:${column}` : ''
   return `${[where, path, says].filter(Boolean).join(' ')}\n    ${hint}`
 }
 
-/** A fault that is not in the file. `name`: an environment variable or a path. */
+/** Makes a fault that is not in the file. Its `name` is that of an environment variable, or a path. */
 export const outside = (name: string, says: string, hint: string): Fault => ({
   line: 0,
   column: 0,

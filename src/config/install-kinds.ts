@@ -1,3 +1,4 @@
+/** The kinds of value in `hosts[].install` of quorum.yaml, from which the answer file of Proxmox's installer is written. */
 import { isIP } from 'node:net'
 import type { z } from 'zod'
 import { Secret } from '../core/secret.ts'
@@ -33,7 +34,7 @@ const diskSerial = matching(
 )
 const wwn = matching(/^0x[\da-f]{16,32}$/i, 'the WWN of a disk', 'Read it with: udevadm info --query=property DISK')
 
-/** Settings of an unattended installation. `hash`: required only in the process that uses it. */
+/** Settings of an unattended installation. The caller gives the kind of `hash`, since only one process requires it. */
 export const installMap = <H extends z.ZodType>(hash: H) =>
   map({
     serial,

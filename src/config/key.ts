@@ -6,7 +6,7 @@ import { ConfigFaults, type Fault, outside } from './faults.ts'
 import type { Env } from './references.ts'
 import { unreadable } from './text-file.ts'
 
-const keyLength = 32
+const keyLengthBytes = 32
 
 export const keyFault: Fault = outside(
   'QUORUM_KEY',
@@ -14,13 +14,14 @@ export const keyFault: Fault = outside(
   'Make one with: openssl rand -hex 32',
 )
 
-/** 32 bytes from 64 hexadecimal digits or base64 (either alphabet, with or without padding). */
+/** Reads 32 bytes from 64 hexadecimal digits or base64 (either alphabet, with or without padding). */
 export function keyBytes(text: string): Buffer | undefined {
   const trimmed = text.trim()
   if (/^[\da-f]{64}$/i.test(trimmed)) return Buffer.from(trimmed, 'hex')
   if (!/^[\w+/-]{43}=?$/.test(trimmed)) return undefined
+
   const bytes = Buffer.from(trimmed, 'base64')
-  return bytes.length === keyLength ? bytes : undefined
+  return bytes.length === keyLengthBytes ? bytes : undefined
 }
 
 /**
@@ -34,9 +35,10 @@ export function loadKey({ env, dataDir }: { env: Env; dataDir: string }): Buffer
     if (!given) throw new ConfigFaults([keyFault])
     return given
   }
+
   const file = join(dataDir, 'key')
   try {
-    return readKey(file) ?? makeKey(dataDir, file)
+    return readKey(file) ?? createKey(dataDir, file)
   } catch (error) {
     if (error instanceof ConfigFaults) throw error
     const hint = 'Set QUORUM_DATA to a folder that this user may write, or give the key in QUORUM_KEY.'
@@ -44,9 +46,10 @@ export function loadKey({ env, dataDir }: { env: Env; dataDir: string }): Buffer
   }
 }
 
-/** Says where the key is, without reading or creating it. `mode`: permissions of its file in octal. */
+/** Says where the key is, without reading or creating it. The `mode` of its file is in octal. */
 export function lookAtKey({ env, dataDir }: { env: Env; dataDir: string }) {
   if (env.QUORUM_KEY) return { kind: 'given' as const }
+
   const file = join(dataDir, 'key')
   try {
     return { kind: 'file' as const, file, mode: (statSync(file).mode & 0o777).toString(8) }
@@ -57,30 +60,39 @@ export function lookAtKey({ env, dataDir }: { env: Env; dataDir: string }) {
 
 function readKey(file: string): Buffer | undefined {
   try {
-    const shared = (statSync(file).mode & 0o077) !== 0
-    if (shared) throw new ConfigFaults([outside(file, 'may be read by other users', shellLine`Run: chmod 600 ${file}`)])
+    const isReadableByOthers = (statSync(file).mode & 0o077) !== 0
+    if (isReadableByOthers)
+      throw new ConfigFaults([outside(file, 'may be read by other users', shellLine`Run: chmod 600 ${file}`)])
+
     const key = keyBytes(readFileSync(file, 'utf8'))
     if (key) return key
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw error
   }
+
   const hint = 'Put the old file back from a backup; with a new key nothing sealed or signed before can be read.'
   throw new ConfigFaults([outside(file, 'does not hold a key of 32 bytes', hint)])
 }
 
 /** Writes the key under another name, then links it: so nobody reads half a key, and of several processes the first wins. */
-function makeKey(dataDir: string, file: string): Buffer {
+function createKey(dataDir: string, file: string): Buffer {
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
-  const draft = `${file}.${process.pid}.${randomBytes(4).toString('hex')}`
-  writeFileSync(draft, `${randomBytes(keyLength).toString('hex')}\n`, { flag: 'wx', mode: 0o600, flush: true })
+  const temporaryFile = `${file}.${process.pid}.${randomBytes(4).toString('hex')}`
+  writeFileSync(temporaryFile, `${randomBytes(keyLengthBytes).toString('hex')}\n`, {
+    flag: 'wx',
+    mode: 0o600,
+    flush: true,
+  })
+
   try {
-    linkSync(draft, file)
+    linkSync(temporaryFile, file)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
   } finally {
-    unlinkSync(draft)
+    unlinkSync(temporaryFile)
   }
+
   const key = readKey(file)
   if (!key) throw new ConfigFaults([outside(file, 'vanished while it was being made', 'Start again.')])
   return key

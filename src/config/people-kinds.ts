@@ -1,58 +1,63 @@
+/** The kinds of value in quorum.yaml that describe people: their accounts, channels, languages and on-call times. */
 import { languages } from '../core/language.ts'
 import { closestMatches } from '../core/parsing/closest-matches.ts'
 import { normalizeTimes } from '../core/parsing/values/times.ts'
 import { leaf, oneOf, wrong } from './kinds.ts'
 
-const account = /^(?:slack:[UW][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._@-]{1,64})$/u
-const group = /^(?:slack:group:S[A-Z0-9]+|discord:role:\d{1,20}|(?:slack|discord|web):\*)$/
-const channel = /^(?:slack:[CDG][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._-]{1,64})$/u
-const personName = /^[\p{L}\p{N}](?:[\p{L}\p{N} ._-]{0,62}[\p{L}\p{N}])?$/u
+const accountPattern = /^(?:slack:[UW][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._@-]{1,64})$/u
+const groupPattern = /^(?:slack:group:S[A-Z0-9]+|discord:role:\d{1,20}|(?:slack|discord|web):\*)$/
+const channelPattern = /^(?:slack:[CDG][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._-]{1,64})$/u
+const personNamePattern = /^[\p{L}\p{N}](?:[\p{L}\p{N} ._-]{0,62}[\p{L}\p{N}])?$/u
 
-const whereIds =
+const whereToFindIdsHint =
   'In Slack: profile → Copy member ID. In Discord: Developer Mode, then Copy User ID. Names are never taken for ids.'
 
 /** One account: `slack:U1`, `discord:42`, `web:ana`. */
-export const identity = leaf('an identity: slack:U…, discord:NUMBER or web:NAME', whereIds, (text) => {
-  if (group.test(text)) wrong('is a whole group', 'Name the account of one person here; groups belong in roles[].who.')
-  return account.test(text) ? text : undefined
+export const identity = leaf('an identity: slack:U…, discord:NUMBER or web:NAME', whereToFindIdsHint, (text) => {
+  if (groupPattern.test(text))
+    wrong('is a whole group', 'Name the account of one person here; groups belong in roles[].who.')
+  return accountPattern.test(text) ? text : undefined
 })
 
 /** Somebody in `roles`: an account, a group, everyone of a platform, or a name from `people`. */
 export const somebody = leaf(
   'a name from people or an identity: slack:U…, slack:group:S…, slack:*, discord:NUMBER, discord:role:NUMBER, web:NAME',
-  whereIds,
-  (text) => (account.test(text) || group.test(text) || personName.test(text) ? text : undefined),
+  whereToFindIdsHint,
+  (text) => (accountPattern.test(text) || groupPattern.test(text) || personNamePattern.test(text) ? text : undefined),
 )
 
 /** Where messages go. */
 export const target = leaf(
   'a channel: slack:C…, discord:NUMBER or web:NAME',
   'In Slack: channel details, at the bottom. In Discord: Developer Mode, then Copy Channel ID.',
-  (text) => (channel.test(text) ? text : undefined),
+  (text) => (channelPattern.test(text) ? text : undefined),
 )
 
 export const name = leaf('a name without ":" or "*"', 'Use letters, digits, spaces, dots or hyphens.', (text) =>
-  personName.test(text) ? text : undefined,
+  personNamePattern.test(text) ? text : undefined,
 )
 
 export const language = oneOf(...languages)
 
 export const timeZone = leaf('a time zone', 'Write its IANA name, for example America/Guayaquil or UTC.', (text) => {
   try {
-    return new Intl.DateTimeFormat('en', { timeZone: text }) && text
+    // The constructor throws for an unknown zone.
+    new Intl.DateTimeFormat('en', { timeZone: text })
+    return text
   } catch {
-    const meant = closestMatches(text, Intl.supportedValuesOf('timeZone'), 1)[0]
-    return wrong('is not a time zone that Intl knows', meant ? `Did you mean ${meant}?` : undefined)
+    const similarZone = closestMatches(text, Intl.supportedValuesOf('timeZone'), 1)[0]
+    return wrong('is not a time zone that Intl knows', similarZone ? `Did you mean ${similarZone}?` : undefined)
   }
 })
 
-const clock = '([01]\\d|2[0-3]):([0-5]\\d)'
+const timeOfDayPattern = '([01]\\d|2[0-3]):([0-5]\\d)'
 const minuteOfDay = (hours: string | undefined, minutes: string | undefined) => Number(hours) * 60 + Number(minutes)
 
 /** `22:00-07:00` → minutes of the day. */
 export const quietHours = leaf('two times of the day', 'Write FROM-TO in 24 hours: "22:00-07:00".', (text) => {
-  const found = new RegExp(`^${clock}-${clock}$`).exec(normalizeTimes(text))
+  const found = new RegExp(`^${timeOfDayPattern}-${timeOfDayPattern}$`).exec(normalizeTimes(text))
   if (!found) return undefined
+
   const hours = { fromMinute: minuteOfDay(found[1], found[2]), toMinute: minuteOfDay(found[3], found[4]) }
   if (hours.fromMinute === hours.toMinute)
     wrong('begins and ends at the same time', 'Leave quiet out for no quiet hours.')
@@ -63,7 +68,7 @@ const weekdays = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
 
 /** `mon 09:00` → ISO weekday and minute of the day. */
 export const handoff = leaf('a weekday and a time', 'Write it as "mon 09:00".', (text) => {
-  const [, day = '', hours, minutes] = new RegExp(`^([a-z]{3}) ${clock}$`).exec(normalizeTimes(text)) ?? []
+  const [, day = '', hours, minutes] = new RegExp(`^([a-z]{3}) ${timeOfDayPattern}$`).exec(normalizeTimes(text)) ?? []
   const weekday = weekdays.indexOf(day) + 1
   return weekday > 0 ? { weekday, minute: minuteOfDay(hours, minutes) } : undefined
 })

@@ -15,7 +15,7 @@ export type Use = 'needs' | 'may'
  * The bot has the token `read`, workers also `act`, and only the root worker root's password. Only the bot has the tokens of
  * the chats. The lab has no secret of real clusters or of alerts.
  */
-const table: Readonly<Record<string, Partial<Record<ProcessRole, Use>>>> = {
+const usesByPlace: Readonly<Record<string, Partial<Record<ProcessRole, Use>>>> = {
   'clusters.*.token': { bot: 'needs', worker: 'needs', 'root-worker': 'needs', tool: 'may' },
   'clusters.*.tokens.read': { bot: 'needs', worker: 'needs', 'root-worker': 'needs', tool: 'may' },
   'clusters.*.tokens.act': { worker: 'needs', 'root-worker': 'needs', tool: 'may' },
@@ -35,16 +35,17 @@ const table: Readonly<Record<string, Partial<Record<ProcessRole, Use>>>> = {
   'power.*.webhook': { worker: 'needs', 'root-worker': 'needs' },
 }
 
-const places = Object.keys(table).map((name) => ({ name, parts: name.split('.') }))
+const places = Object.keys(usesByPlace).map((name) => ({ name, parts: name.split('.') }))
 
-const within = (parts: readonly string[], path: Path): boolean =>
+const isAtOrBelow = (parts: readonly string[], path: Path): boolean =>
   path.length >= parts.length && parts.every((part, i) => part === '*' || part === String(path[i]))
 
 /** The place in the table that `path` is or lies below. Nothing there may be printed. */
-export const secretPlace = (path: Path): string | undefined => places.find(({ parts }) => within(parts, path))?.name
+export const secretPlace = (path: Path): string | undefined =>
+  places.find(({ parts }) => isAtOrBelow(parts, path))?.name
 
 /** How `role` uses the value at `path`; `open` if that is no secret. */
 export function useOf(role: ProcessRole, path: Path): Use | 'never' | 'open' {
-  const place = places.find(({ parts }) => parts.length === path.length && within(parts, path))
-  return place ? (table[place.name]?.[role] ?? 'never') : 'open'
+  const place = places.find(({ parts }) => parts.length === path.length && isAtOrBelow(parts, path))
+  return place ? (usesByPlace[place.name]?.[role] ?? 'never') : 'open'
 }

@@ -15,7 +15,8 @@ export function readTextFile(path: string, limitBytes: number): { text: string }
     return { cause: 'unreadable', error }
   }
   if (bytes.length > limitBytes) return { cause: 'too-large' }
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
+
+  const text = new TextDecoder(detectEncoding(bytes)).decode(bytes)
   return text.includes('\0') ? { cause: 'not-text' } : { text: withLineFeeds(text) }
 }
 
@@ -42,7 +43,7 @@ function readBeginning(path: string, byteCount: number): Buffer {
 }
 
 /** Without a byte order mark, UTF-16 shows in the zero byte of its first ASCII character (YAML 1.2, section 5.2). */
-function encodingOf([first, second]: Buffer): string {
+function detectEncoding([first, second]: Buffer): string {
   if ((first === 0xff && second === 0xfe) || second === 0) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || first === 0) return 'utf-16be'
   return 'utf-8'
