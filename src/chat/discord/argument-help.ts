@@ -41,18 +41,19 @@ interface Typing {
 /** Helps people to fill in the options of a command, with names from the cluster. */
 export interface ArgumentHelp {
   /** The values of `argument` that contain what is typed so far; none for people who may not run the command there. */
-  complete(ask: Question & Typing & { most: number }): Promise<Choice[]>
-  /** The fields of a form for the other arguments. Undefined if the command would be refused: its answer says why. */
-  missingFields(ask: Question): Promise<FormField[] | undefined>
+  complete(question: Question & Typing & { most: number }): Promise<Choice[]>
+  /** The fields of a form for the other arguments. A command that would be refused has no form: its answer says why. */
+  missingFields(question: Question): Promise<FormField[] | undefined>
 }
 
-const named = (typed: string, names: readonly string[]): Choice[] =>
+const filterNames = (typed: string, names: readonly string[]): Choice[] =>
   names
     .filter((name) => name.toLowerCase().includes(typed.trim().toLowerCase()))
     .map((value) => ({ value, label: value }))
 
 export function argumentHelp(ports: Options): ArgumentHelp {
-  async function allowed({ identity, target, path, values }: Question): Promise<Allowed | undefined> {
+  /** Finds the command and its cluster, if the asker may run it there. */
+  async function checkAllowed({ identity, target, path, values }: Question): Promise<Allowed | undefined> {
     const entry = ports.catalogue.get(path)
     if (!entry || !takesCommands({ identity, target }, ports)) return undefined
     if (values.cluster !== undefined && !ports.clusterNames.includes(values.cluster)) return undefined
@@ -62,14 +63,14 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     return holds(role, entry.command.role) ? { entry, cluster, pools } : undefined
   }
 
-  function proxmoxOf({ entry, cluster, pools }: Allowed): ProxmoxPort | undefined {
+  function findVisibleCluster({ entry, cluster, pools }: Allowed): ProxmoxPort | undefined {
     if (cluster === undefined || entry.command.cluster === false) return undefined
     const proxmox = ports.proxmox(cluster)
     return proxmox && limitToPools(proxmox, pools)
   }
 
   /** A line without a cluster lists the jobs and incidents of all, so those of the asker's clusters are picked. */
-  function listsOf(clusters: readonly string[]): OwnLists {
+  function limitLists(clusters: readonly string[]): OwnLists {
     const isVisible = ({ cluster }: { cluster: string }): boolean => clusters.includes(cluster)
     return {
       hosts: ports.hosts,
@@ -78,39 +79,46 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     }
   }
 
-  async function valuesOf(allowed: Allowed, ask: Question & Typing): Promise<Choice[]> {
-    const { argument, typed } = ask
+  async function listValues(allowed: Allowed, question: Question & Typing): Promise<Choice[]> {
+    const { argument, typed } = question
     const { entry, cluster, pools } = allowed
+
     const schema = findArg(entry.command.args, argument)
     if (schema && describeArg(schema).kind === 'command') {
-      return named(
-        typed,
-        ports.catalogue.entries.map(({ path }) => path),
-      )
+      const paths = ports.catalogue.entries.map(({ path }) => path)
+      return filterNames(typed, paths)
     }
-    const lists = pools === undefined ? listsOf(await allowedClusters(ask)) : undefined
-    return completeValue(entry, argument, typed, { proxmox: proxmoxOf(allowed), cluster, lists })
+
+    const lists = pools === undefined ? limitLists(await listAllowedClusters(question)) : undefined
+    return completeValue(entry, argument, typed, { proxmox: findVisibleCluster(allowed), cluster, lists })
   }
 
-  async function allowedClusters(ask: Question): Promise<string[]> {
-    const found = await Promise.all(ports.clusterNames.map((cluster) => allowed({ ...ask, values: { cluster } })))
+  async function listAllowedClusters(question: Question): Promise<string[]> {
+    const found = await Promise.all(
+      ports.clusterNames.map((cluster) => checkAllowed({ ...question, values: { cluster } })),
+    )
     return ports.clusterNames.filter((_, i) => found[i])
   }
 
-  async function allowedValues(ask: Question & Typing): Promise<Choice[]> {
-    if (ask.argument === 'cluster') return named(ask.typed, await allowedClusters(ask))
-    const found = await allowed(ask)
-    return found ? valuesOf(found, ask) : []
+  async function listAllowedValues(question: Question & Typing): Promise<Choice[]> {
+    if (question.argument === 'cluster') return filterNames(question.typed, await listAllowedClusters(question))
+
+    const found = await checkAllowed(question)
+    return found ? listValues(found, question) : []
   }
 
   return {
-    complete: async (ask) => (await allowedValues(ask)).slice(0, ask.most),
-    async missingFields(ask) {
-      const found = await allowed(ask)
-      if (!found || (found.cluster === undefined && found.entry.command.cluster !== false)) return undefined
-      const language = await ports.languageOf(ask.identity, ask.locales)
-      const fields = await form(found.entry.command, { ...ask.values }, language, proxmoxOf(found))
-      return fields.filter(({ name }) => !(name in ask.values))
+    complete: async (question) => (await listAllowedValues(question)).slice(0, question.most),
+    async missingFields(question) {
+      const found = await checkAllowed(question)
+      if (!found) return undefined
+
+      const lacksCluster = found.cluster === undefined && found.entry.command.cluster !== false
+      if (lacksCluster) return undefined
+
+      const language = await ports.languageOf(question.identity, question.locales)
+      const fields = await form(found.entry.command, { ...question.values }, language, findVisibleCluster(found))
+      return fields.filter(({ name }) => !(name in question.values))
     },
   }
 }

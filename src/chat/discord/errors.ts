@@ -27,8 +27,8 @@ export const Code = {
   tooManyThreads: 160_006,
 } as const
 
-/** Discord will never accept this message. */
-const gone: readonly number[] = [
+/** After one of these, Discord will never accept the message. */
+const permanentFailureCodes: readonly number[] = [
   Code.unknownChannel,
   Code.unknownMessage,
   Code.unknownUser,
@@ -45,13 +45,13 @@ const gone: readonly number[] = [
   Code.threadLocked,
 ]
 
-/** Undefined for an error that is no answer of Discord's. */
+/** Reads the code of an error that Discord has answered with. Other errors have none. */
 export const codeOf = (error: unknown): number | undefined =>
   error instanceof DiscordAPIError && typeof error.code === 'number' ? error.code : undefined
 
 export const isCode = (error: unknown, ...codes: readonly number[]): boolean => codes.includes(codeOf(error) ?? -1)
 
-export const isGone = (error: unknown): boolean => isCode(error, ...gone)
+export const isGone = (error: unknown): boolean => isCode(error, ...permanentFailureCodes)
 
 /** The channel or thread takes no message, whatever it says. */
 export const isPlaceClosed = (error: unknown): boolean =>

@@ -8,11 +8,12 @@ export interface OpenInteraction {
   acknowledged: Promise<boolean>
 }
 
+/** This is a little less than Discord's 15 minutes, so that a token does not expire while it is used. */
 const validMs = 14.5 * 60_000
 
 /** The interactions by the card that will answer them. Kept in this process only, since a token speaks for a person. */
 export class InteractionTokens {
-  readonly #open = new Map<string, OpenInteraction & { until: number }>()
+  readonly #interactionsByCard = new Map<string, OpenInteraction & { until: number }>()
   readonly #now: () => number
 
   constructor(now: () => number) {
@@ -20,22 +21,24 @@ export class InteractionTokens {
   }
 
   keep(card: string, interaction: OpenInteraction): void {
-    for (const [key, { until }] of this.#open) {
+    // The map is in the order of expiry, so the expired entries are at its start.
+    for (const [key, { until }] of this.#interactionsByCard) {
       if (until > this.#now()) break
-      this.#open.delete(key)
+      this.#interactionsByCard.delete(key)
     }
-    this.#open.delete(card)
-    this.#open.set(card, { ...interaction, until: this.#now() + validMs })
+
+    this.#interactionsByCard.delete(card)
+    this.#interactionsByCard.set(card, { ...interaction, until: this.#now() + validMs })
   }
 
   /** Its "is thinking…" was removed, so the next message to the person is a new one. */
   replied(card: string): void {
-    const found = this.#open.get(card)
-    if (found) found.kind = 'update'
+    const interaction = this.#interactionsByCard.get(card)
+    if (interaction) interaction.kind = 'update'
   }
 
   find(card: string): OpenInteraction | undefined {
-    const found = this.#open.get(card)
-    return found && found.until > this.#now() ? found : undefined
+    const interaction = this.#interactionsByCard.get(card)
+    return interaction && interaction.until > this.#now() ? interaction : undefined
   }
 }

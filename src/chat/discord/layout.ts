@@ -1,9 +1,10 @@
+/** Distributes Quorum's commands and their arguments over Discord's slash commands, within Discord's limits. */
 import type { z } from 'zod'
 import { describeArg } from '../../core/args.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
 
 /** Discord's limit for the subcommands of a command, and for the options of a subcommand. */
-const mostOptions = 25
+const maxOptions = 25
 
 /** These subcommands of `/vm` keep their place. They fill it, so any other one is a command of its own: `/vm-replicate`. */
 const establishedWords: ReadonlySet<string> = new Set(
@@ -49,11 +50,13 @@ function splitGroup(word: string, entries: Entry[]): SlashCommand[] {
   const subcommands = groupByWord(entries, 1).sort(
     ([a], [b]) => Number(establishedWords.has(b)) - Number(establishedWords.has(a)),
   )
-  const beside = subcommands.slice(mostOptions).map(([child, inside]): SlashCommand => {
-    return { name: `${word}-${child}`, word: `${word} ${child}`, entries: inside }
+
+  const overflow = subcommands.slice(maxOptions).map(([child, childEntries]): SlashCommand => {
+    return { name: `${word}-${child}`, word: `${word} ${child}`, entries: childEntries }
   })
-  const inGroup = entries.filter((entry) => !beside.some((command) => command.entries.includes(entry)))
-  return [{ name: word, word, entries: inGroup }, ...beside]
+
+  const inGroup = entries.filter((entry) => !overflow.some((command) => command.entries.includes(entry)))
+  return [{ name: word, word, entries: inGroup }, ...overflow]
 }
 
 /** What people type for a command of the catalogue, such as `/vm disk add` or `/vm-replicate`. */
@@ -69,7 +72,8 @@ export function slashNameOf(entry: Entry, commands: readonly SlashCommand[]): st
 export function splitArguments({ command }: Entry): { own: string[]; shared: string[] } {
   const isRequired = (name: string): boolean => describeArg(command.args.shape[name] as z.ZodType).required
   const names = Object.keys(command.args.shape).sort((a, b) => Number(isRequired(b)) - Number(isRequired(a)))
-  const room = mostOptions - 2
+
+  const room = maxOptions - 2
   if (names.length <= room) return { own: names, shared: [] }
   return { own: names.slice(0, room - 1), shared: names.slice(room - 1) }
 }

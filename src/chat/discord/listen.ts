@@ -19,13 +19,13 @@ export interface ListenPorts {
   argumentHelp: ArgumentHelp
   /** What a card shows now. */
   card(key: string): Promise<{ message: Message; target?: string } | undefined>
-  /** The form for a note on the incident of a card. Undefined if this person gets none: the answer to the click says why. */
+  /** The form for a note on the incident of a card. If this person gets none, the answer to the click says why. */
   note(click: Pick<Click, 'card' | 'identity' | 'target' | 'locales'>): Promise<OpenForm | undefined>
   /** The cards that will answer an event. */
   cardOf: { said(event: string): string; clicked(event: string): string }
   tokens: InteractionTokens
   membership: DiscordMembership
-  /** The servers that are served; empty: any. */
+  /** The servers that are served. With an empty list, any server is. */
   guilds: readonly string[]
   log: Log
 }
@@ -35,6 +35,7 @@ export async function takeInteraction(interaction: Interaction, ports: ListenPor
   try {
     rememberMember(interaction, ports)
     if (!isServed(interaction, ports)) return await refuse(interaction, say('otherServer', localesOf(interaction)))
+
     const obstacle = await findObstacle(interaction)
     if (obstacle) await refuse(interaction, obstacle)
     else if (interaction.isAutocomplete()) await completeOption(interaction, ports)

@@ -2,7 +2,7 @@ import { PermissionFlagsBits, REST, Routes } from 'discord.js'
 import type { Secret } from '../../core/secret.ts'
 
 /** The permissions that the bot uses, by the names that Discord shows. */
-const used = {
+const usedPermissions = {
   'View Channels': PermissionFlagsBits.ViewChannel,
   'Send Messages': PermissionFlagsBits.SendMessages,
   'Create Public Threads': PermissionFlagsBits.CreatePublicThreads,
@@ -13,7 +13,7 @@ const used = {
 
 export interface Access {
   token: Secret
-  /** Ends in `/api`; absent: Discord's own. */
+  /** Replaces Discord's own address, and ends in `/api`. */
   apiUrl?: string | undefined
 }
 
@@ -28,29 +28,33 @@ export function restOf({ token, apiUrl }: Access): REST {
  */
 export async function inviteLink(access: Access): Promise<string> {
   const { id } = (await restOf(access).get(Routes.currentApplication())) as { id: string }
-  const permissions = Object.values(used).reduce((all, bit) => all | bit, 0n)
+  const permissions = Object.values(usedPermissions).reduce((all, bit) => all | bit, 0n)
   return `https://discord.com/oauth2/authorize?client_id=${id}&scope=bot+applications.commands&permissions=${permissions}`
 }
 
 /** The servers that the bot is in, with its permissions there. */
-const serversOf = async (access: Access) =>
+const readServers = async (access: Access) =>
   (await restOf(access).get(Routes.userGuilds())) as { id: string; permissions: string }[]
 
 /** The ids of the servers that the bot is in. */
-export const joinedServers = async (access: Access): Promise<string[]> => (await serversOf(access)).map(({ id }) => id)
+export const joinedServers = async (access: Access): Promise<string[]> =>
+  (await readServers(access)).map(({ id }) => id)
 
 /** The permissions that the bot has in all of the servers. A channel can still take some of them away. */
 export async function lookAtPermissions(
   access: Access & { guilds: readonly string[] },
 ): Promise<{ held: string[]; wanted: string[] }> {
-  const served = (await serversOf(access)).filter(({ id }) => access.guilds.length === 0 || access.guilds.includes(id))
-  if (served.length === 0) throw new Error('the bot is in none of the servers')
-  const wanted = Object.keys(used)
-  const held = Object.entries(used).filter(([, bit]) =>
-    served.every(({ permissions }) => {
-      const bits = BigInt(permissions)
-      return (bits & PermissionFlagsBits.Administrator) !== 0n || (bits & bit) !== 0n
-    }),
+  const served = (await readServers(access)).filter(
+    ({ id }) => access.guilds.length === 0 || access.guilds.includes(id),
   )
-  return { held: held.map(([name]) => name), wanted }
+  if (served.length === 0) throw new Error('the bot is in none of the servers')
+
+  const held = Object.entries(usedPermissions)
+    .filter(([, bit]) => served.every(({ permissions }) => grants(BigInt(permissions), bit)))
+    .map(([name]) => name)
+  return { held, wanted: Object.keys(usedPermissions) }
 }
+
+/** An administrator has every permission. */
+const grants = (permissions: bigint, bit: bigint): boolean =>
+  (permissions & PermissionFlagsBits.Administrator) !== 0n || (permissions & bit) !== 0n

@@ -1,3 +1,4 @@
+/** The requests with which `quorum setup` and `team add` find servers, channels and people in Discord. */
 import { type APIGuildMember, ChannelType, Routes } from 'discord.js'
 import { type Access, restOf } from './permissions.ts'
 
@@ -27,13 +28,14 @@ export async function listTextChannels(access: Access, serverId: string): Promis
 export async function searchMembers(access: Access, serverId: string, nameOrId: string): Promise<Named[]> {
   const rest = restOf(access)
   if (/^\d{17,20}$/.test(nameOrId)) {
-    return peopleAmong([(await rest.get(Routes.guildMember(serverId, nameOrId))) as APIGuildMember])
+    return toPeople([(await rest.get(Routes.guildMember(serverId, nameOrId))) as APIGuildMember])
   }
+
   const query = new URLSearchParams({ query: nameOrId, limit: '100' })
-  return peopleAmong((await rest.get(Routes.guildMembersSearch(serverId), { query })) as APIGuildMember[])
+  return toPeople((await rest.get(Routes.guildMembersSearch(serverId), { query })) as APIGuildMember[])
 }
 
-const peopleAmong = (members: APIGuildMember[]): Named[] =>
+const toPeople = (members: APIGuildMember[]): Named[] =>
   members
     .filter(({ user }) => !user.bot)
     .map(({ user, nick }) => ({

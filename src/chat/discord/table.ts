@@ -1,3 +1,4 @@
+/** Discord has no tables, so this writes one as a code block or as a list. */
 import stringWidth from 'string-width'
 import type { Language } from '../../core/language.ts'
 import type { Table } from '../../core/message.ts'
@@ -8,27 +9,28 @@ import { code, codeOverhead, escaped, plain } from './texts.ts'
 /** A phone wraps the lines of a code block at about this many characters, which destroys its columns. */
 const phoneWidth = 36
 /** With more columns a reader cannot match the values to one line of headings. */
-const mostUnlabelledColumns = 3
+const maxUnlabelledColumns = 3
 /** A longer cell is whole too, but the other cells of its column are not padded to match it. */
-const widestPadding = 80
-const longestHeadings = 500
+const maxPaddedWidth = 80
+const maxHeadingsLength = 500
 const rightToLeft = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/
 
 const oneLine = (text: string): string => text.replace(/\s+/g, ' ').trim() || '–'
 
 /** Text from right to left is isolated, so that it does not reverse its neighbours. */
-const isolated = (text: string): string => (rightToLeft.test(text) ? `\u2068${text}\u2069` : text)
+const isolateDirection = (text: string): string => (rightToLeft.test(text) ? `\u2068${text}\u2069` : text)
 
-const padded = (text: string, width: number): string => text + ' '.repeat(Math.max(0, width - stringWidth(text)))
+const padToWidth = (text: string, width: number): string => text + ' '.repeat(Math.max(0, width - stringWidth(text)))
 
 function align(texts: readonly (readonly string[])[]): string[] {
-  const rows = texts.map((row) => row.map((text) => isolated(oneLine(plain(text)))))
+  const rows = texts.map((row) => row.map((text) => isolateDirection(oneLine(plain(text)))))
   const widths = (rows[0] ?? []).map((_, i) =>
-    Math.max(0, ...rows.map((row) => stringWidth(row[i] ?? '')).filter((width) => width <= widestPadding)),
+    Math.max(0, ...rows.map((row) => stringWidth(row[i] ?? '')).filter((width) => width <= maxPaddedWidth)),
   )
+
   return rows.map((row) =>
     row
-      .map((text, i) => padded(text, widths[i] ?? 0))
+      .map((text, i) => padToWidth(text, widths[i] ?? 0))
       .join('  ')
       .trimEnd(),
   )
@@ -38,39 +40,41 @@ function align(texts: readonly (readonly string[])[]): string[] {
 export const alignedLines = ({ columns, rows }: Table): string[] => align([columns, ...rows])
 
 /**
- * A table in at most `most` characters. A narrow one is a code block. Any other is a list, whose lines can wrap and hold dots
+ * A table in at most `maxLength` characters. A narrow one is a code block. Any other is a list, whose lines can wrap and hold dots
  * and bars. No cell is cut, because people type what they read there; the last line counts the rows that are left out.
  */
-export function tableText(table: Table, most: number, language: Language): Excerpt {
+export function tableText(table: Table, maxLength: number, language: Language): Excerpt {
   if (table.columns.length === 0) return { text: '', isWhole: true }
   const { columns, rows } = arrangeTable(table)
 
   const lines = alignForPhone(columns, rows)
   if (lines) {
-    const { text, isWhole } = writeFirst(lines, (line) => line, most - codeOverhead, language)
+    const { text, isWhole } = writeFirst(lines, (line) => line, maxLength - codeOverhead, language)
     return { text: code(text), isWhole }
   }
 
   // One character more than fits, so that a cell that had to be cut is never shown.
-  const write = (text: string): string => isolated(escaped(oneLine(text), most + 1))
-  const list = (headings: string[], writeRow: (row: Cell[]) => string): Excerpt => {
-    const head = `-# ${escaped(headings.map(oneLine).join(' · '), Math.min(longestHeadings, Math.floor(most / 2)))}`
-    const { text, isWhole } = writeFirst(rows, writeRow, most - head.length - 1, language)
+  const writeCell = (text: string): string => isolateDirection(escaped(oneLine(text), maxLength + 1))
+
+  const writeList = (headings: string[], writeRow: (row: Cell[]) => string): Excerpt => {
+    const head = `-# ${escaped(headings.map(oneLine).join(' · '), Math.min(maxHeadingsLength, Math.floor(maxLength / 2)))}`
+    const { text, isWhole } = writeFirst(rows, writeRow, maxLength - head.length - 1, language)
     return { text: `${head}\n${text}`.trimEnd(), isWhole }
   }
-  const writeName = ([first]: Cell[]): string => `${markPrefix(first!)}**${write(first!.short ?? first!.text)}**`
 
-  if (columns.length > mostUnlabelledColumns) {
-    const labelled = list(columns.slice(0, 1), (row) => {
-      const values = labelledCells(columns.slice(1), row.slice(1)).map(write)
+  const writeName = ([first]: Cell[]): string => `${markPrefix(first!)}**${writeCell(first!.short ?? first!.text)}**`
+
+  if (columns.length > maxUnlabelledColumns) {
+    const labelled = writeList(columns.slice(0, 1), (row) => {
+      const values = labelledCells(columns.slice(1), row.slice(1)).map(writeCell)
       return `${writeName(row)}\n${values.join(' · ')}`.trimEnd()
     })
     if (labelled.isWhole) return labelled
   }
-  return list(columns, (row) => [writeName(row), ...row.slice(1).map(cellText).map(write)].join(' · '))
+  return writeList(columns, (row) => [writeName(row), ...row.slice(1).map(cellText).map(writeCell)].join(' · '))
 }
 
-/** Undefined if the columns would not stay aligned on a phone. Dots and bars are not as wide as letters. */
+/** Aligns the columns, if they would stay aligned on a phone. Dots and bars are not as wide as letters. */
 function alignForPhone(columns: string[], rows: Cell[][]): string[] | undefined {
   const hasSymbols = rows.some((row) => row.some((cell) => /[\p{Extended_Pictographic}▰▱█░]/u.test(cellText(cell))))
   if (hasSymbols) return undefined
