@@ -6,39 +6,41 @@ interface Options {
 }
 
 /** While the platform does not answer, answers up to this age are used. */
-const staleMs = 10 * 60_000
-const forgottenMs = 60 * 60_000
+const maxStaleMs = 10 * 60_000
+const forgetAfterMs = 60 * 60_000
 
 /** What a chat platform says about its members, remembered for a while. Several callers at once share one request. */
 export class AnswerCache<T> {
-  readonly #o: Options
+  readonly #options: Options
   readonly #answers = new Map<string, { value: T; at: number }>()
   readonly #requests = new Map<string, Promise<T>>()
 
   constructor(options: Options) {
-    this.#o = options
+    this.#options = options
   }
 
   set(key: string, value: T): void {
-    const now = this.#o.now()
-    for (const [other, { at }] of this.#answers) if (now - at > forgottenMs) this.#answers.delete(other)
+    const now = this.#options.now()
+    for (const [other, { at }] of this.#answers) if (now - at > forgetAfterMs) this.#answers.delete(other)
     this.#answers.set(key, { value, at: now })
   }
 
-  /** Undefined if the platform does not answer and no earlier answer is recent enough. */
-  async get(key: string, ask: () => Promise<T>, freshMs = this.#o.freshMs): Promise<T | undefined> {
+  /** If the platform does not answer, an earlier answer is used as long as it is recent enough. */
+  async get(key: string, ask: () => Promise<T>, freshMs = this.#options.freshMs): Promise<T | undefined> {
     const known = this.#answers.get(key)
-    const ageMs = known === undefined ? Number.POSITIVE_INFINITY : this.#o.now() - known.at
+    const ageMs = known === undefined ? Number.POSITIVE_INFINITY : this.#options.now() - known.at
     if (known && ageMs < freshMs) return known.value
+
     const request = this.#requests.get(key) ?? ask()
     this.#requests.set(key, request)
+
     try {
       const value = await request
       this.set(key, value)
       return value
     } catch (error) {
-      this.#o.onError(error as Error)
-      return ageMs < staleMs ? known?.value : undefined
+      this.#options.onError(error as Error)
+      return ageMs < maxStaleMs ? known?.value : undefined
     } finally {
       this.#requests.delete(key)
     }

@@ -1,3 +1,4 @@
+/** What Slack and Discord share in showing a card, which is a message that Quorum edits whenever its state changes. */
 import type { Card } from '../core/cards/outbox.ts'
 import type { Language } from '../core/language.ts'
 import type { Field, Message, Progress, State } from '../core/message.ts'
@@ -17,7 +18,7 @@ export interface ShownCard extends Omit<Card, 'order'> {
   replaced?: { posted: string } | undefined
 }
 
-/** The identity of the person who ordered a job. Undefined if the job is not stored any more. */
+/** Finds the identity of the person who ordered a job, as long as the job is stored. */
 export type FindRequester = (job: string) => Promise<string | undefined>
 
 /** The errors of a platform that the delivery of cards knows. After any other one it tries again. */
@@ -28,7 +29,7 @@ export interface DeliveryErrors {
 }
 
 export interface CardLook {
-  /** Of the few words that the platform adds. */
+  /** The language of the few words that the platform adds. */
   language: Language
   /** The word that marks cards of the simulated cluster. */
   simulated?: string
@@ -36,10 +37,10 @@ export interface CardLook {
 
 export type LookOf = (card: Pick<ShownCard, 'target' | 'language' | 'student'>) => CardLook
 
-const passing: readonly State[] = ['queued', 'running', 'stale']
+const passingStates: readonly State[] = ['queued', 'running', 'stale']
 
 /** Whether another state follows soon: its edit may wait while final states are sent. */
-export const isPassing = ({ message }: { message: Message }): boolean => passing.includes(message.state)
+export const isPassing = ({ message }: { message: Message }): boolean => passingStates.includes(message.state)
 
 const words = {
   en: { more: (count: number) => `and ${count} more`, earlier: (count: number) => `(${count} earlier lines)` },
@@ -49,26 +50,29 @@ const words = {
 /** Stands for the rows or fields that a platform has no room for. */
 export const andMore = (count: number, language: Language): string => words[language].more(count)
 
-/** The last lines that fit into `most` characters, and how many came before them. */
-function newestLines(lines: readonly string[], most: number, language: Language): string {
+/** The last lines that fit into `maxLength` characters, and how many came before them. */
+function newestLines(lines: readonly string[], maxLength: number, language: Language): string {
   const whole = lines.join('\n')
-  if (whole.length <= most) return whole
-  const room = most - words[language].earlier(lines.length).length
-  let first = lines.length
-  for (let length = 0; first > 0; first--) {
-    length += lines[first - 1]!.length + 1
+  if (whole.length <= maxLength) return whole
+
+  const room = maxLength - words[language].earlier(lines.length).length
+  let firstIndex = lines.length
+  for (let length = 0; firstIndex > 0; firstIndex--) {
+    length += lines[firstIndex - 1]!.length + 1
     if (length > room) break
   }
+
   // A last line that is too long by itself is cut by the caller.
-  if (first === lines.length) return lines.at(-1) ?? ''
-  return [words[language].earlier(first), ...lines.slice(first)].join('\n')
+  if (firstIndex === lines.length) return lines.at(-1) ?? ''
+  return [words[language].earlier(firstIndex), ...lines.slice(firstIndex)].join('\n')
 }
 
-/** The first whole lines that fit into `most` characters, and how many follow. */
-export function firstLines(lines: readonly string[], most: number, language: Language): string {
+/** The first whole lines that fit into `maxLength` characters, and how many follow. */
+export function firstLines(lines: readonly string[], maxLength: number, language: Language): string {
   const whole = lines.join('\n')
-  if (whole.length <= most) return whole
-  let room = most - andMore(lines.length, language).length
+  if (whole.length <= maxLength) return whole
+
+  let room = maxLength - andMore(lines.length, language).length
   const count = lines.findIndex((line) => {
     room -= line.length + 1
     return room < 0
@@ -125,9 +129,9 @@ export const withNote = (message: Message, note: string): Message => ({
 
 /** `████░░░░ 42 % · 3/6`, its bar as code so that all characters are equally wide. */
 export function progressText({ percent = 0, stepPercent = percent, step, of }: Progress): string {
-  const shown = Math.max(0, Math.min(100, Math.round(stepPercent)))
-  const full = Math.round(shown / 5)
-  return `\`${'█'.repeat(full)}${'░'.repeat(20 - full)}\` ${shown} % · ${step}/${of}`
+  const shownPercent = Math.max(0, Math.min(100, Math.round(stepPercent)))
+  const filledCount = Math.round(shownPercent / 5)
+  return `\`${'█'.repeat(filledCount)}${'░'.repeat(20 - filledCount)}\` ${shownPercent} % · ${step}/${of}`
 }
 
 /** Whether the URL of a field is https and has no character that ends a link in Slack or Discord. */

@@ -6,16 +6,16 @@ import { andMore, isShellField } from './cards.ts'
 
 const barLength = 5
 
-function bar(percent: number): string {
-  const full = Math.max(0, Math.min(barLength, Math.round((percent / 100) * barLength)))
-  return '▰'.repeat(full) + '▱'.repeat(barLength - full)
+function drawBar(percent: number): string {
+  const filledCount = Math.max(0, Math.min(barLength, Math.round((percent / 100) * barLength)))
+  return '▰'.repeat(filledCount) + '▱'.repeat(barLength - filledCount)
 }
 
 /** The dot and the bar before a value, each followed by a space. */
 export function markPrefix({ tone, percent }: Mark): string {
   const dot = tone === undefined ? '' : `${toneIcons[tone]} `
   const hasBar = percent !== undefined && Number.isFinite(percent)
-  return hasBar ? `${dot}${bar(percent)} ` : dot
+  return hasBar ? `${dot}${drawBar(percent)} ` : dot
 }
 
 export const cellText = (cell: Cell): string => (markPrefix(cell) + (cell.short ?? cell.text)).trimEnd()
@@ -39,26 +39,27 @@ export interface Excerpt {
   isWhole: boolean
 }
 
-/** A line for each of the first items that fit into `most` characters, and how many follow. The others are never written. */
+/** A line for each of the first items that fit into `maxLength` characters, and how many follow. The others are never written. */
 export function writeFirst<Item>(
   items: readonly Item[],
   write: (item: Item) => string,
-  most: number,
+  maxLength: number,
   language: Language,
 ): Excerpt {
   const lines: string[] = []
-  let left = most - andMore(items.length, language).length
+  let room = maxLength - andMore(items.length, language).length
+
   for (const item of items) {
     const line = write(item)
-    left -= line.length + 1
-    if (left < 0) return { text: [...lines, andMore(items.length - lines.length, language)].join('\n'), isWhole: false }
+    room -= line.length + 1
+    if (room < 0) return { text: [...lines, andMore(items.length - lines.length, language)].join('\n'), isWhole: false }
     lines.push(line)
   }
   return { text: lines.join('\n'), isWhole: true }
 }
 
 /** More rows than these never fit into a plain message. */
-const mostPlainRows = 100
+const maxPlainRows = 100
 
 /** The fields and rows of a card as lines, for when a platform refuses its layout. */
 export function plainValues({ fields = [], table }: Message): string[] {
@@ -68,8 +69,8 @@ export function plainValues({ fields = [], table }: Message): string[] {
   if (!table) return lines
 
   const { columns, rows } = arrangeTable(table)
-  lines.push(...rows.slice(0, mostPlainRows).map((row) => labelledCells(columns, row).join(' · ')))
-  if (rows.length > mostPlainRows) lines.push('…')
+  lines.push(...rows.slice(0, maxPlainRows).map((row) => labelledCells(columns, row).join(' · ')))
+  if (rows.length > maxPlainRows) lines.push('…')
   return lines
 }
 

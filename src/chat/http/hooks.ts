@@ -17,23 +17,28 @@ interface HookPorts {
 export function proxmoxHook({ secret, clusters, wake }: HookPorts): Hono {
   const app = new Hono()
   app.use('/hooks/*', bodyLimit({ maxSize: 256 * 1024, onError: (c) => c.body(null, 413) }))
+
   app.post('/hooks/proxmox/:cluster?', async (c) => {
-    const given = /^Bearer (.+)$/i.exec(c.req.header('authorization') ?? '')?.[1] ?? c.req.header('x-quorum-secret')
-    if (given === undefined || !isSame(given, secret.reveal())) return c.body(null, 401)
-    const named = c.req.param('cluster')
-    if (named !== undefined && !clusters.includes(named)) return c.body(null, 404)
+    const sentSecret =
+      /^Bearer (.+)$/i.exec(c.req.header('authorization') ?? '')?.[1] ?? c.req.header('x-quorum-secret')
+    if (sentSecret === undefined || !isSameSecret(sentSecret, secret.reveal())) return c.body(null, 401)
+
+    const clusterName = c.req.param('cluster')
+    if (clusterName !== undefined && !clusters.includes(clusterName)) return c.body(null, 404)
+
     try {
-      await Promise.all((named === undefined ? clusters : [named]).map(wake))
+      await Promise.all((clusterName === undefined ? clusters : [clusterName]).map(wake))
     } catch {
       return c.body(null, 503)
     }
     return c.body(null, 204)
   })
+
   return app
 }
 
 /** Takes equally long for every wrong secret, so that it cannot be guessed piece by piece. */
-function isSame(given: string, expected: string): boolean {
+function isSameSecret(sentSecret: string, expected: string): boolean {
   const digest = (text: string) => createHash('sha256').update(text).digest()
-  return timingSafeEqual(digest(given), digest(expected))
+  return timingSafeEqual(digest(sentSecret), digest(expected))
 }

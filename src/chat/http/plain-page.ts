@@ -1,3 +1,4 @@
+/** The frame of the small pages without scripts on which people sign in, join a class or enter a secret. */
 import { createHash } from 'node:crypto'
 import type { Language } from '../../core/language.ts'
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:https'
-import { serve } from '@hono/node-server'
+import { type ServerType, serve } from '@hono/node-server'
 import type { Hono } from 'hono'
 
 export interface HttpServer {
@@ -18,21 +18,22 @@ export function serveHttp(
   { host, port }: { host: string; port: number },
   tls?: { cert: string; key: string } | undefined,
 ): Promise<HttpServer> {
-  const overTls = tls && {
+  const tlsOptions = tls && {
     createServer,
     serverOptions: { cert: readFileSync(tls.cert), key: readFileSync(tls.key) },
   }
+
   return new Promise((resolve, reject) => {
-    const server = serve({ fetch: app.fetch, hostname: host, port, ...overTls }, ({ port }) =>
-      resolve({
-        port,
-        close: () =>
-          new Promise((done) => {
-            server.close(() => done())
-            if ('closeAllConnections' in server) server.closeAllConnections()
-          }),
-      }),
+    const server = serve({ fetch: app.fetch, hostname: host, port, ...tlsOptions }, (address) =>
+      resolve({ port: address.port, close: () => closeServer(server) }),
     )
     server.once('error', reject)
+  })
+}
+
+function closeServer(server: ServerType): Promise<void> {
+  return new Promise((resolve) => {
+    server.close(() => resolve())
+    if ('closeAllConnections' in server) server.closeAllConnections()
   })
 }

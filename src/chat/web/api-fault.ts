@@ -103,7 +103,7 @@ export class ApiFault extends Error {
 }
 
 export interface FaultPorts {
-  /** What an error means to a person; undefined: it is a bug in Quorum. */
+  /** Says what an error means to a person. An error that it does not know is a bug in Quorum. */
   explain(error: unknown): Refused | Unavailable | undefined
   /** Logs a bug, and returns the id to find it in the log. */
   report(error: unknown, about: Record<string, unknown>): string
@@ -118,10 +118,12 @@ export function answerError(error: unknown, c: Context, { explain, report }: Fau
     const [says, hint] = texts.map((text) => fill(text, values))
     return c.json({ error: { code, says, hint } }, status as 400)
   }
+
   if (error instanceof ApiFault) {
     const fault = faults[error.code]
     return answer(error.code, fault[language], error.values, fault.status)
   }
+
   const code = explain(error)?.code === 'redis-gone' ? 'redis-gone' : 'internal'
   const { says, hint } = words[language].errors[code]
   const incident = code === 'internal' ? report(error, { path: c.req.path }) : ''

@@ -29,29 +29,33 @@ const changeKinds = { off: 'cut-power', on: 'restore-power', cut: 'cut-network',
 /** A faster clock would take the processor from the rest of the class. */
 const clockChange = z.object({ speed: z.number().min(1).max(50) })
 
-const identityOf = (c: Context<Signed>): string => readQuery(c, person).user
-const languageOf = (c: Context): Language => spoken(...localesOf(c)) ?? 'en'
+const readIdentity = (c: Context<Signed>): string => readQuery(c, person).user
+const chooseLanguage = (c: Context): Language => spoken(...localesOf(c)) ?? 'en'
 
 /** What the page shows of the course. No route names a student: each one is about the person who asks. */
 export function classroomRoutes(app: Hono<Signed>, classroom: ClassroomPorts): void {
-  app.get('/api/classroom', async (c) => c.json(await classroom.member(identityOf(c))))
-  app.get('/api/classroom/lab', async (c) => c.json(await classroom.lab(identityOf(c), languageOf(c))))
+  app.get('/api/classroom', async (c) => c.json(await classroom.member(readIdentity(c))))
+  app.get('/api/classroom/lab', async (c) => c.json(await classroom.lab(readIdentity(c), chooseLanguage(c))))
+
   app.post('/api/classroom/lab/nodes/:node', async (c) => {
     const node = c.req.param('node')
     const kind = changeKinds[await readBody(c, nodeChange)]
-    const cluster = await classroom.cluster(identityOf(c))
+
+    const cluster = await classroom.cluster(readIdentity(c))
     if (!cluster.nodes().some(({ name }) => name === node)) throw new ApiFault('not-found')
     cluster.change({ kind, node })
     return c.json({})
   })
+
   app.post('/api/classroom/lab/clock', async (c) => {
     const { speed } = await readBody(c, clockChange)
-    const cluster = await classroom.cluster(identityOf(c))
+    const cluster = await classroom.cluster(readIdentity(c))
     cluster.setSpeed(speed)
     return c.json({})
   })
+
   app.get('/api/classroom/students', async (c) => {
-    if (!(await classroom.member(identityOf(c))).isTeacher) throw new ApiFault('not-a-teacher')
-    return c.json({ ...classroom.roster(languageOf(c)), invitation: classroom.invitation })
+    if (!(await classroom.member(readIdentity(c))).isTeacher) throw new ApiFault('not-a-teacher')
+    return c.json({ ...classroom.roster(chooseLanguage(c)), invitation: classroom.invitation })
   })
 }

@@ -39,6 +39,7 @@ export const requests = {
 /** Reads a JSON body. @throws ApiFault `not-json`, `bad-json`, `bad-request` */
 export async function readBody<T>(c: Context<Signed>, schema: z.ZodType<T>): Promise<T> {
   if (!/^application\/json\s*(?:;|$)/i.test(c.req.header('content-type') ?? '')) throw new ApiFault('not-json')
+
   const text = replaceMomentMarks(await c.req.text())
   let body: unknown
   try {
@@ -46,19 +47,21 @@ export async function readBody<T>(c: Context<Signed>, schema: z.ZodType<T>): Pro
   } catch {
     throw new ApiFault('bad-json')
   }
-  return check(c, body, schema)
+
+  return parseRequest(c, body, schema)
 }
 
-/** Reads the query. `more`: values from elsewhere. @throws ApiFault `bad-request` */
-export const readQuery = <T>(c: Context<Signed>, schema: z.ZodType<T>, more: object = {}): T =>
-  check(c, { ...c.req.query(), ...more }, schema)
+/** Reads the query, together with values from elsewhere, such as a header. @throws ApiFault `bad-request` */
+export const readQuery = <T>(c: Context<Signed>, schema: z.ZodType<T>, otherValues: object = {}): T =>
+  parseRequest(c, { ...c.req.query(), ...otherValues }, schema)
 
 /** Where people sign in, the session says who speaks, whatever the request has as its `user`. */
-function check<T>(c: Context<Signed>, value: unknown, schema: z.ZodType<T>): T {
+function parseRequest<T>(c: Context<Signed>, value: unknown, schema: z.ZodType<T>): T {
   const session = c.get('session')
   const isMap = typeof value === 'object' && !Array.isArray(value)
   const parsed = schema.safeParse(session && isMap ? { ...value, user: session.identity } : value)
   if (parsed.success) return parsed.data
+
   const issue = parsed.error.issues[0]!
   throw new ApiFault('bad-request', { where: issue.path.join('.') || 'the body', issue: issue.message })
 }

@@ -6,7 +6,7 @@ import { es } from '../../text/es.ts'
 import { isPublicHost } from '../http/origin.ts'
 import { escaped, plainPage, plainPageHeaders } from '../http/plain-page.ts'
 
-const words = { en: en.pages, es: es.pages }
+const texts = { en: en.pages, es: es.pages }
 
 interface Session {
   identity: string
@@ -14,27 +14,29 @@ interface Session {
   until: number
 }
 
-type NoLink = 'gone' | 'slow'
+/** The link is used up or has expired (`gone`), or there were too many tries (`slow`). */
+type LinkFailure = 'gone' | 'slow'
 
 /** One-time links and the sessions that they open. `look` does not use a link up; `redeem` does. */
 export interface Sessions {
-  look(token: string): Promise<{ identity: string } | NoLink>
-  redeem(token: string): Promise<(Session & { cookie: string }) | NoLink>
+  look(token: string): Promise<{ identity: string } | LinkFailure>
+  redeem(token: string): Promise<(Session & { cookie: string }) | LinkFailure>
   open(identity: string): Promise<Session & { cookie: string }>
-  /** Undefined for a cookie that is forged, expired or signed out. */
+  /** Finds the session of a cookie. One that is forged, expired or signed out has none. */
   who(cookie: string | undefined): Promise<Session | undefined>
   end(cookie: string | undefined): Promise<void>
 }
 
 /** Browsers accept a cookie with the prefix `__Host-` only over TLS and from this very host, not from a subdomain. */
-const names = { secure: '__Host-quorum', plain: 'quorum' }
+const cookieNames = { secure: '__Host-quorum', plain: 'quorum' }
 
 /** The session cookie of a request. At the public https address only the one with the prefix counts. */
 export function sessionCookie(c: Context, publicUrl: string | undefined): string | undefined {
-  const strict = getCookie(c, names.secure)
-  if (strict !== undefined) return strict
+  const secureCookie = getCookie(c, cookieNames.secure)
+  if (secureCookie !== undefined) return secureCookie
+
   const isPublic = isSecure(publicUrl) && isPublicHost(c.req.header('host') ?? '', publicUrl)
-  return isPublic ? undefined : getCookie(c, names.plain)
+  return isPublic ? undefined : getCookie(c, cookieNames.plain)
 }
 
 const isSecure = (publicUrl: string | undefined) => publicUrl?.startsWith('https://') === true
@@ -51,25 +53,30 @@ function cameByTls(c: Context, publicUrl: string | undefined): boolean {
  */
 export function signInPages(sessions: Sessions, publicUrl: string | undefined): Hono {
   const app = new Hono()
+
   app.get('/sign-in', async (c) => {
     const link = c.req.query('link') ?? ''
     const found = await sessions.look(link)
-    return typeof found === 'string' ? noLink(c, found) : ask(c, link, found.identity)
+    return typeof found === 'string' ? sendLinkFailure(c, found) : sendSignInPage(c, link, found.identity)
   })
+
   app.post('/sign-in', async (c) => {
     const { link } = await c.req.parseBody()
     const session = await sessions.redeem(typeof link === 'string' ? link : '')
-    if (typeof session === 'string') return noLink(c, session)
+    if (typeof session === 'string') return sendLinkFailure(c, session)
+
     setSessionCookie(c, session, publicUrl)
     // Relative, since a proxy can serve the chat below a path.
     return c.redirect('./', 303)
   })
+
   app.post('/api/sign-out', async (c) => {
     await sessions.end(sessionCookie(c, publicUrl))
-    deleteCookie(c, names.plain, { path: '/', httpOnly: true, sameSite: 'Strict' })
-    deleteCookie(c, names.secure, { path: '/', httpOnly: true, sameSite: 'Strict', secure: true })
+    deleteCookie(c, cookieNames.plain, { path: '/', httpOnly: true, sameSite: 'Strict' })
+    deleteCookie(c, cookieNames.secure, { path: '/', httpOnly: true, sameSite: 'Strict', secure: true })
     return c.json({})
   })
+
   return app
 }
 
@@ -79,7 +86,7 @@ export function setSessionCookie(
   publicUrl: string | undefined,
 ): void {
   const secure = cameByTls(c, publicUrl)
-  setCookie(c, secure ? names.secure : names.plain, session.cookie, {
+  setCookie(c, secure ? cookieNames.secure : cookieNames.plain, session.cookie, {
     path: '/',
     httpOnly: true,
     sameSite: 'Strict',
@@ -88,14 +95,14 @@ export function setSessionCookie(
   })
 }
 
-const languageOf = (c: Context): Language => spoken(...acceptLanguage(c.req.header('accept-language'))) ?? 'en'
+const chooseLanguage = (c: Context): Language => spoken(...acceptLanguage(c.req.header('accept-language'))) ?? 'en'
 
 /** With `no-referrer` the POST of our own form would have `Origin: null`. */
 export const formHeaders = { ...plainPageHeaders, 'referrer-policy': 'same-origin' }
 
-function ask(c: Context, link: string, identity: string): Response {
-  const language = languageOf(c)
-  const say = words[language]
+function sendSignInPage(c: Context, link: string, identity: string): Response {
+  const language = chooseLanguage(c)
+  const say = texts[language]
   const who = identity.replace(/^web:/, '')
   const body = `<p>${escaped(fill(say.signInAsk, { who }))}</p>
 <form method="post" action="sign-in">
@@ -105,9 +112,9 @@ function ask(c: Context, link: string, identity: string): Response {
   return c.body(plainPage({ language, title: say.signIn, body }), 200, formHeaders)
 }
 
-function noLink(c: Context, why: NoLink): Response {
-  const language = languageOf(c)
-  const say = words[language]
+function sendLinkFailure(c: Context, why: LinkFailure): Response {
+  const language = chooseLanguage(c)
+  const say = texts[language]
   const hint = why === 'slow' ? say.slow : fill(say.linkGoneHint, { command: 'quorum web-login NAME' })
   const page = plainPage({ language, title: say.linkGone, body: `<p>${escaped(hint)}</p>` })
   return why === 'slow' ? c.body(page, 429, { ...formHeaders, 'retry-after': '60' }) : c.body(page, 404, formHeaders)
