@@ -15,7 +15,7 @@ export interface TerminalProgram {
 const TermproxyReply = z.object({ user: z.string(), ticket: z.string(), port: Text })
 
 /** Proxmox waits this long for the connection. */
-const connectWithinMs = 10_000
+const connectTimeoutMs = 10_000
 /** Proxmox closes a terminal after five minutes without input. */
 const pingEveryMs = 30_000
 const maxOutputLength = 64 * 1024
@@ -29,6 +29,7 @@ export async function openTerminal(
   const params = { cmd: program.command, 'cmd-opts': program.options?.join('\0') }
   const call = client.api({ prefer: node }).nodes.$(node).termproxy.$post(params)
   const { user, ticket, port } = await parseWritten(TermproxyReply, call)
+
   // The port is open only on the node that has answered, which reaches other nodes by ssh.
   const { endpoint } = await call
   const query = new URLSearchParams({ port, vncticket: ticket })
@@ -36,11 +37,14 @@ export async function openTerminal(
   return new Terminal(socket, `${user}:${ticket}\n`)
 }
 
-/** It reports no errors of the connection, because they can contain the address with the ticket. */
+/**
+ * An open terminal. It sends the frames `0:LENGTH:TEXT` for input, `1:COLUMNS:ROWS:` for its size, and `2` as a ping. It reports no
+ * errors of the connection, because they can contain the address with the ticket.
+ */
 export class Terminal {
   readonly #socket: WebSocket
   readonly #decoder = new TextDecoder()
-  readonly #connectTimer = setTimeout(() => this.close(), connectWithinMs)
+  readonly #connectTimer = setTimeout(() => this.close(), connectTimeoutMs)
   readonly #pingTimer = setInterval(() => this.#socket.send('2'), pingEveryMs)
   #state: 'connecting' | 'open' | 'closed' = 'connecting'
   #rawOutput = ''
@@ -49,6 +53,7 @@ export class Terminal {
 
   constructor(socket: WebSocket, loginLine: string) {
     this.#socket = socket
+
     socket.binaryType = 'arraybuffer'
     socket.addEventListener('open', () => socket.send(loginLine))
     socket.addEventListener('message', ({ data }) => this.#receive(Buffer.from(data)))
@@ -71,6 +76,7 @@ export class Terminal {
       })
       clearTimeout(timer)
     }
+
     if (!this.#hasUnreadOutput) return this.#state === 'closed' ? 'closed' : 'timeout'
     this.#hasUnreadOutput = false
     return 'output'
@@ -87,6 +93,7 @@ export class Terminal {
   /** Proxmox leaves the connection and a root shell open after the program has ended, so every terminal must be closed. */
   close(): void {
     if (this.#state === 'closed') return
+
     this.#state = 'closed'
     clearTimeout(this.#connectTimer)
     clearInterval(this.#pingTimer)
@@ -103,6 +110,7 @@ export class Terminal {
       this.#socket.send('1:200:50:')
       text = text.replace(/^OK/, '')
     }
+
     this.#rawOutput = (this.#rawOutput + text).slice(-maxOutputLength)
     this.#hasUnreadOutput = true
     this.#wakeReader()

@@ -18,12 +18,12 @@ export interface Task {
   tokenid?: string
   starttime: number
   endtime?: number
-  /** Absent while it runs: `OK`, `WARNINGS: n`, or the error. */
+  /** Once the task has ended, this is `OK`, `WARNINGS: n`, or the error. */
   exit?: string
 }
 
 // Everything but the end is taken from the UPID: lists and single tasks write the user of a running task differently.
-function taskOf(upid: Upid, end: { endtime?: number | undefined; exit?: string | undefined }): Task {
+function toTask(upid: Upid, end: { endtime?: number | undefined; exit?: string | undefined }): Task {
   const { pid: _, pstart: __, ...parsed } = parseUpid(upid)
   return present({ upid, ...parsed, ...end })
 }
@@ -35,17 +35,18 @@ const Line = Text.transform(cutText)
 export const TasksReply: z.ZodType<Task[]> = z.array(
   z
     .object({ upid: UpidReply, endtime: Num.optional(), status: Line.optional() })
-    .transform(({ upid, endtime, status }) => taskOf(upid, { endtime, exit: exitOf(status, endtime) })),
+    .transform(({ upid, endtime, status }) => toTask(upid, { endtime, exit: readExit(status, endtime) })),
 )
 
-function exitOf(status: string | undefined, endtime: number | undefined): string | undefined {
+function readExit(status: string | undefined, endtime: number | undefined): string | undefined {
   if (status === 'RUNNING') return undefined
-  return status ?? (endtime === undefined ? undefined : noStatus)
+  if (status !== undefined) return status
+  return endtime === undefined ? undefined : noStatus
 }
 
 export const TaskReply: z.ZodType<Task> = z
   .object({ upid: UpidReply, status: z.enum(['running', 'stopped']), exitstatus: Line.default(noStatus) })
-  .transform(({ upid, status, exitstatus }) => taskOf(upid, { exit: status === 'running' ? undefined : exitstatus }))
+  .transform(({ upid, status, exitstatus }) => toTask(upid, { exit: status === 'running' ? undefined : exitstatus }))
 
 export interface TaskLog {
   lines: string[]
@@ -59,6 +60,9 @@ const emptyLog = 'no content'
 export const TaskLogReply: z.ZodType<TaskLog> = z
   .object({ lines: z.array(z.object({ t: Line.default('') })), total: Num.optional() })
   .transform(({ lines, total }) => {
-    if (lines.length === 1 && lines[0]?.t === emptyLog && (total ?? 1) === 1) return { lines: [], total: 0 }
-    return { lines: lines.map(({ t }) => t), total: total ?? lines.length }
+    const texts = lines.map(({ t }) => t)
+    const totalCount = total ?? texts.length
+
+    const isEmpty = totalCount === 1 && texts.length === 1 && texts[0] === emptyLog
+    return isEmpty ? { lines: [], total: 0 } : { lines: texts, total: totalCount }
   })

@@ -13,7 +13,7 @@ const MIN_IN_RATIO = 0.75
 
 export const hostOf = (sim: SimCluster, daemon: CephDaemon): SimNode => nodeByName(sim, daemon.node)!
 
-/** Undefined while the disk is pulled. */
+/** Finds the disk of an OSD, unless it is pulled out. */
 export const diskOf = (sim: SimCluster, osd: Osd): DiskDevice | undefined =>
   hostOf(sim, osd).hardware.disks.find(({ serial }) => serial === osd.diskSerial)
 
@@ -32,10 +32,12 @@ export function updateMonitors(sim: SimCluster, ceph: Ceph): void {
   const reachable = ceph.monitors.filter(
     (monitor) => monitor.membership !== 'split' && isAnswering(sim, monitor) && !hostOf(sim, monitor).blocksCephMonitor,
   )
-  if (!isMajority(ceph, reachable.filter(({ membership }) => membership === 'member').length)) {
+  const reachableMembers = reachable.filter(({ membership }) => membership === 'member')
+  if (!isMajority(ceph, reachableMembers.length)) {
     ceph.quorum = []
     return
   }
+
   for (const monitor of reachable) monitor.membership = 'member'
   const quorum = reachable.map(({ name }) => name)
   if (quorum.join() !== ceph.quorum.join()) ceph.electionEndsAt = ceph.updatedAt + ELECTION_SECONDS
@@ -48,6 +50,7 @@ export const listedManagers = (ceph: Ceph): CephDaemon[] =>
 
 export function updateManagers(sim: SimCluster, ceph: Ceph): void {
   for (const manager of ceph.managers) if (isAnswering(sim, manager)) manager.lastSeenAt = ceph.updatedAt
+
   // Those that are gone move to the end, so they return as standbys.
   ceph.managers = [...new Set([...listedManagers(ceph), ...ceph.managers])]
 }
@@ -63,16 +66,22 @@ export function updateOsds(sim: SimCluster, ceph: Ceph): void {
 function noticeRunning(ceph: Ceph, osd: Osd): void {
   osd.lastSeenAt = ceph.updatedAt
   if (osd.isUp || ceph.flags.has('noup')) return
+
   osd.isUp = true
   if (osd.placement === 'auto-out' && !ceph.flags.has('noin')) osd.placement = 'in'
 }
 
 function noticeMissing(ceph: Ceph, osd: Osd, node: SimNode): void {
   const missingSeconds = ceph.updatedAt - osd.lastSeenAt
+
   // A daemon that ends is noticed at once; a silent node only by its missing heartbeats.
   const isSilent = node.offBy === 'cut' || node.network === 'cut'
   if (isSilent && missingSeconds < OSD_GRACE_SECONDS) return
   if (!ceph.flags.has('nodown')) osd.isUp = false
-  if (osd.isUp || !isIn(osd) || missingSeconds < DOWN_OUT_SECONDS || ceph.flags.has('noout')) return
-  if (ceph.osds.filter(isIn).length / ceph.osds.length >= MIN_IN_RATIO) osd.placement = 'auto-out'
+
+  const isDownTooLong = !osd.isUp && missingSeconds >= DOWN_OUT_SECONDS
+  if (!isDownTooLong || !isIn(osd) || ceph.flags.has('noout')) return
+
+  const inRatio = ceph.osds.filter(isIn).length / ceph.osds.length
+  if (inRatio >= MIN_IN_RATIO) osd.placement = 'auto-out'
 }

@@ -37,7 +37,7 @@ const warning = (code: string, message: string, details: string[] = []): HealthC
 })
 
 /** A warning with a line for each affected thing, or none if nothing is affected. */
-const warnOf = (code: string, message: string, details: string[]): HealthCheck[] =>
+const warnIfAny = (code: string, message: string, details: string[]): HealthCheck[] =>
   details.length > 0 ? [warning(code, message, details)] : []
 
 function clusterChecks(ceph: Ceph): HealthCheck[] {
@@ -60,7 +60,7 @@ function monitorChecks({ monitors, quorum }: Ceph): HealthCheck[] {
     if (quorum.includes(name)) return []
     return `mon.${name} (rank ${rank}) addr [v2:${address}:3300/0,v1:${address}:6789/0] is down (out of quorum)`
   })
-  return warnOf('MON_DOWN', `${down.length}/${members.length} mons down, quorum ${quorum.join()}`, down)
+  return warnIfAny('MON_DOWN', `${down.length}/${members.length} mons down, quorum ${quorum.join()}`, down)
 }
 
 /** Ceph no longer warns of an OSD once it is out. */
@@ -69,22 +69,23 @@ function osdChecks({ osds }: Ceph): HealthCheck[] {
   const hosts = [...new Set(down.map(({ node }) => node))].filter(
     (host) => !osds.some(({ node, isUp }) => node === host && isUp),
   )
+
   const countOn = (host: string): number => osds.filter(({ node }) => node === host).length
   return [
-    ...warnOf(
+    ...warnIfAny(
       'OSD_DOWN',
       `${down.length} osds down`,
       down.map((osd) => `osd.${osd.id} (${bucketsOf(osd).map(({ type, name }) => `${type}=${name}`)}) is down`),
     ),
-    ...warnOf(
+    ...warnIfAny(
       'OSD_HOST_DOWN',
-      `${counted(hosts, 'host')} (${sum(hosts.map(countOn))} osds) down`,
+      `${countNoun(hosts, 'host')} (${sum(hosts.map(countOn))} osds) down`,
       hosts.map((host) => `host ${host} (root=default) (${countOn(host)} osds) is down`),
     ),
   ]
 }
 
-const counted = ({ length }: unknown[], noun: string): string => `${length} ${noun}${length === 1 ? '' : 's'}`
+const countNoun = ({ length }: unknown[], noun: string): string => `${length} ${noun}${length === 1 ? '' : 's'}`
 
 function groupChecks(ceph: Ceph): HealthCheck[] {
   const lines = allGroups(ceph).map(
@@ -94,14 +95,19 @@ function groupChecks(ceph: Ceph): HealthCheck[] {
   const inactive = lines.filter((line) => !line.includes('active'))
   const degraded = lines.filter((line) => line.includes('degraded'))
   const tooFull = lines.filter((line) => line.includes('backfill_toofull'))
+
   const copies = countCopies(ceph)
   const objects = `${copies.degraded}/${copies.total} objects degraded (${((100 * copies.degraded) / copies.total).toFixed(3)}%)`
   return [
-    ...warnOf('PG_AVAILABILITY', `Reduced data availability: ${counted(inactive, 'pg')} inactive`, inactive),
-    ...warnOf('PG_DEGRADED', `Degraded data redundancy: ${objects}, ${counted(degraded, 'pg')} degraded`, degraded),
-    ...warnOf(
+    ...warnIfAny('PG_AVAILABILITY', `Reduced data availability: ${countNoun(inactive, 'pg')} inactive`, inactive),
+    ...warnIfAny(
+      'PG_DEGRADED',
+      `Degraded data redundancy: ${objects}, ${countNoun(degraded, 'pg')} degraded`,
+      degraded,
+    ),
+    ...warnIfAny(
       'PG_BACKFILL_FULL',
-      `Low space hindering backfill (add storage if this doesn't resolve itself): ${counted(tooFull, 'pg')} backfill_toofull`,
+      `Low space hindering backfill (add storage if this doesn't resolve itself): ${countNoun(tooFull, 'pg')} backfill_toofull`,
       tooFull,
     ),
   ]
@@ -112,15 +118,23 @@ function poolChecks({ pools, updatedAt }: Ceph): HealthCheck[] {
   const tooFew: string[] = []
   for (const { name, groups, autoscaleMode, createdAt } of pools) {
     if (autoscaleMode !== 'warn' || updatedAt - createdAt < AUTOSCALER_SECONDS) continue
+
     const line = `Pool ${name} has ${groups.length} placement groups, should have ${IDEAL_GROUP_COUNT}`
     if (groups.length > 3 * IDEAL_GROUP_COUNT) tooMany.push(line)
     if (groups.length < IDEAL_GROUP_COUNT / 3) tooFew.push(line)
   }
-  const single = pools.filter(({ size }) => size === 1).map(({ name }) => `pool '${name}' has no replicas configured`)
+
+  const withoutReplicas = pools
+    .filter(({ size }) => size === 1)
+    .map(({ name }) => `pool '${name}' has no replicas configured`)
   return [
-    ...warnOf('POOL_TOO_MANY_PGS', `${tooMany.length} pools have too many placement groups`, tooMany),
-    ...warnOf('POOL_TOO_FEW_PGS', `${tooFew.length} pools have too few placement groups`, tooFew),
-    ...warnOf('POOL_NO_REDUNDANCY', `${single.length} pool(s) have no replicas configured`, single),
+    ...warnIfAny('POOL_TOO_MANY_PGS', `${tooMany.length} pools have too many placement groups`, tooMany),
+    ...warnIfAny('POOL_TOO_FEW_PGS', `${tooFew.length} pools have too few placement groups`, tooFew),
+    ...warnIfAny(
+      'POOL_NO_REDUNDANCY',
+      `${withoutReplicas.length} pool(s) have no replicas configured`,
+      withoutReplicas,
+    ),
   ]
 }
 
@@ -136,8 +150,10 @@ function spaceChecks(ceph: Ceph): HealthCheck[] {
   return SPACE_LEVELS.flatMap(({ level, ofOsd, ofPool, severity }) => {
     const osds = ceph.osds.filter((osd) => osd.isUp && isIn(osd) && fullnessOf(ceph, osd) === level)
     if (osds.length === 0) return []
+
     const pools = unreported.filter((pool) => osds.some((osd) => groupCountOn(pool, osd) > 0))
     unreported = unreported.filter((pool) => !pools.includes(pool))
+
     const suffix = level.toUpperCase()
     return [
       {
@@ -146,7 +162,7 @@ function spaceChecks(ceph: Ceph): HealthCheck[] {
         message: `${osds.length} ${level} osd(s)`,
         details: osds.map(({ id }) => `osd.${id} is ${ofOsd}`),
       },
-      ...warnOf(
+      ...warnIfAny(
         `POOL_${suffix}`,
         `${pools.length} pool(s) ${level}`,
         pools.map(({ name }) => `pool '${name}' is ${ofPool}`),

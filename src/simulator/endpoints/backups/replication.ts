@@ -1,4 +1,4 @@
-/** The configuration and the state of replication jobs. Not recorded. */
+/** The configuration and the state of replication jobs. These replies were not recorded from a real cluster. */
 
 import { fail } from '../../fault.ts'
 import type { ReplicationJob } from '../../model/replication.ts'
@@ -10,12 +10,7 @@ export const routes: Routes = {
   'GET /nodes/{node}/replication': listStates,
   'PUT /cluster/replication/{id}': updateJob,
   'POST /nodes/{node}/replication/{id}/schedule_now': runNow,
-  'DELETE /cluster/replication/{id}': (ctx) => {
-    if (!ctx.config.replication?.has(ctx.str('id'))) throw fail(`no such job '${ctx.str('id')}'`)
-    // Without `force` a job is removed by its next run.
-    if (ctx.flag('force')) ctx.config.replication.delete(ctx.str('id'))
-    return null
-  },
+  'DELETE /cluster/replication/{id}': deleteJob,
 }
 
 /** Proxmox's default schedule. */
@@ -69,12 +64,21 @@ function updateJob(ctx: Context): Json {
   return null
 }
 
+function deleteJob(ctx: Context): Json {
+  if (!ctx.config.replication?.has(ctx.str('id'))) throw fail(`no such job '${ctx.str('id')}'`)
+
+  // Without `force` a job is removed by its next run.
+  if (ctx.flag('force')) ctx.config.replication.delete(ctx.str('id'))
+  return null
+}
+
 /** Proxmox runs the job within a minute. Here it has run when the call returns. */
 function runNow(ctx: Context): Json {
   const job = findJobToChange(ctx)
   job.requestedAt = Math.floor(ctx.now)
   delete job.stalledAt
   if (job.keepsFailing) return null
+
   delete job.error
   delete job.hasNeverSynced
   return null

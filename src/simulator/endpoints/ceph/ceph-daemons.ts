@@ -26,7 +26,7 @@ const serviceKeys = ({ name, node }: CephDaemon): Record<string, Json> => ({
   direxists: true,
 })
 
-const findHere = <T extends CephDaemon>(ctx: Context, daemons: T[], name: string): T | undefined =>
+const findOnThisNode = <T extends CephDaemon>(ctx: Context, daemons: T[], name: string): T | undefined =>
   daemons.find((daemon) => daemon.name === name && daemon.node === ctx.node.name)
 
 async function listMonitors(ctx: Context): Promise<Json> {
@@ -36,6 +36,7 @@ async function listMonitors(ctx: Context): Promise<Json> {
     const configured = { ...serviceKeys(monitor), addr: monitor.address, state: 'stopped' }
     if (!isConnected) return { ...configured, state: 'unknown' }
     if (monitor.membership !== 'member') return configured
+
     const member = { ...configured, ...versionKeys(ctx.sim, monitor), rank, addr: `${monitor.address}:6789/0` }
     return ceph.quorum.includes(monitor.name) ? { ...member, state: 'running', quorum: 1 } : member
   })
@@ -47,34 +48,40 @@ async function createMonitor(ctx: Context): Promise<string> {
   const isFirst = ceph.monitors.length === 0
   if (!isFirst && !(await reachesMonitors(ctx, ceph)))
     throw fail('Could not connect to ceph cluster despite configured monitors')
+
   const monitor: Monitor = {
     ...newDaemon(ctx, ctx.str('monid')),
-    address: monitorAddress(ctx, ceph),
+    address: chooseMonitorAddress(ctx, ceph),
     membership: 'joining',
   }
   checkIsNew(ceph, monitor)
+
   return ctx.task('cephcreatemon', `mon.${monitor.name}`, async (task) => {
     task.log('monmaptool: monmap file /tmp/monmap')
     await task.sleep(2)
+
     await withCfsLock(ctx, 'file-ceph_conf', '', () => {
       checkIsNew(ceph, monitor)
       if (isFirst) monitor.membership = ceph.monitors.length === 0 ? 'member' : 'split'
       ceph.monitors.push(monitor)
     })
     updateCeph(ctx.sim, ceph)
+
     await task.sleep(ELECTION_SECONDS)
     if (isFirst) createManager(ctx, ctx.node.name)
   })
 }
 
-function monitorAddress(ctx: Context, { publicNetwork }: Ceph): string {
+function chooseMonitorAddress(ctx: Context, { publicNetwork }: Ceph): string {
   const { name } = ctx.node
   const addresses = addressesIn(ctx.node, publicNetwork)
+
   const [wanted] = ctx.list('mon-address')
   if (wanted !== undefined) {
     if (publicNetwork === '' || addresses.includes(wanted)) return wanted
     throw fail(`Specified monitor IP '${wanted}' not configured or up on ${name}!`)
   }
+
   if (addresses.length === 0)
     throw fail(`No active IP found for the requested ceph public network '${publicNetwork}' on node '${name}'`)
   if (addresses.length > 1) {
@@ -93,10 +100,12 @@ function checkIsNew({ monitors }: Ceph, { name, address }: Monitor): void {
 async function destroyMonitor(ctx: Context): Promise<string> {
   const ceph = await connect(ctx)
   const name = ctx.str('monid')
-  const monitor = findHere(ctx, ceph.monitors, name)
+  const monitor = findOnThisNode(ctx, ceph.monitors, name)
   if (!monitor) throw fail(`monitor filesystem '/var/lib/ceph/mon/ceph-${name}' does not exist on this node`)
-  if (ceph.monitors.filter(({ membership }) => membership === 'member').length === 1)
-    throw fail("can't remove last monitor")
+
+  const members = ceph.monitors.filter(({ membership }) => membership === 'member')
+  if (members.length === 1) throw fail("can't remove last monitor")
+
   return ctx.task('cephdestroymon', `mon.${name}`, async (task) => {
     await withCfsLock(ctx, 'file-ceph_conf', '', () => {
       ceph.monitors = ceph.monitors.filter((other) => other !== monitor)
@@ -124,10 +133,12 @@ const managerDirectory = (name: string): string => `manager directory '/var/lib/
 function createManager(ctx: Context, name: string): string {
   checkInstalled(ctx, 'ceph-mgr')
   configuredCeph(ctx)
+
   return ctx.task('cephcreatemgr', `mgr.${name}`, async (task) => {
     const ceph = await connect(ctx)
     await task.sleep(1)
-    if (findHere(ctx, ceph.managers, name)) throw fail(`ceph ${managerDirectory(name)} already exists`)
+    if (findOnThisNode(ctx, ceph.managers, name)) throw fail(`ceph ${managerDirectory(name)} already exists`)
+
     task.log(`creating ${managerDirectory(name)}`)
     task.log(`starting service 'ceph-mgr@${name}.service'`)
     ceph.managers.push(newDaemon(ctx, name))
@@ -137,8 +148,9 @@ function createManager(ctx: Context, name: string): string {
 function destroyManager(ctx: Context): string {
   const ceph = configuredCeph(ctx)
   const name = ctx.str('id')
+
   return ctx.task('cephdestroymgr', `mgr.${name}`, (task) => {
-    const manager = findHere(ctx, ceph.managers, name)
+    const manager = findOnThisNode(ctx, ceph.managers, name)
     if (!manager) throw fail(`ceph ${managerDirectory(name)} not found`)
     task.log(`removing ${managerDirectory(name)}`)
     ceph.managers = ceph.managers.filter((other) => other !== manager)
@@ -150,8 +162,10 @@ function controlService(ctx: Context, verb: 'start' | 'stop' | 'restart'): strin
   const ceph = configuredCeph(ctx)
   const service = ctx.optStr('service') ?? 'ceph'
   const [kind, name] = service.replace(/\.target$/, '').split('.')
+
   return ctx.task(`srv${verb}`, service, async (task) => {
     await task.sleep(1)
+
     const daemons = Object.entries<CephDaemon[]>({ mon: ceph.monitors, mgr: ceph.managers, osd: ceph.osds })
       .filter(([key]) => kind === 'ceph' || kind === key)
       .flatMap(([, ofKind]) => ofKind)
@@ -159,6 +173,7 @@ function controlService(ctx: Context, verb: 'start' | 'stop' | 'restart'): strin
     if (name !== undefined && daemons.length === 0 && verb !== 'stop') {
       throw fail(`command '/bin/systemctl ${verb} ceph-${kind}@${name}' failed: exit code 1`)
     }
+
     for (const daemon of daemons) {
       if (verb === 'start' && isAnswering(ctx.sim, daemon)) continue
       daemon.command = verb === 'stop' ? 'stop' : 'start'
