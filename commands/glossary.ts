@@ -53,6 +53,7 @@ export default defineCommand({
   plan({ args, asker, say }) {
     const { language } = asker
     const all = terms.map((term) => term[language]).sort((a, b) => a.name.localeCompare(b.name, language))
+
     if (args.term === undefined) {
       return answer({
         title: say('title'),
@@ -61,6 +62,7 @@ export default defineCommand({
         table: { columns: [say('term'), say('meaning')], rows: all.map(({ name, means }) => [name, means]) },
       })
     }
+
     const found = findTerm(args.term)
     if (!found) {
       const closest = closestTerms(args.term).map((term) => `\`glossary ${term[language].name.toLowerCase()}\``)

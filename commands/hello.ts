@@ -57,16 +57,20 @@ export default defineCommand({
     const person = services.access.person(asker.identity)?.name
     const title = say(args.to, { name: person === undefined ? '' : `, ${person}` })
     if (args.to === 'thanks') return answer({ title })
+
     // The greeting also works for people without a role, and while the cluster does not answer.
     const state = holds(asker.role, 'viewer') && cluster !== '' ? await readState(proxmox, signal) : undefined
-    const lines = [say(state?.node === undefined ? 'tryCluster' : 'tryHosts')]
-    if (state?.node !== undefined) lines.unshift(say('host', state))
-    else if (state) lines.unshift(say('cluster', { cluster, ...state }))
+
+    const isLoneHost = state?.node !== undefined
+    const lines: string[] = []
+    if (state) lines.push(isLoneHost ? say('host', state) : say('cluster', { cluster, ...state }))
+    lines.push(say(isLoneHost ? 'tryHosts' : 'tryCluster'))
+
     return answer(withInvitation({ title, text: lines.join('\n') }, services, asker.language))
   },
 })
 
-/** The state of the cluster; `node` is set for a host without a cluster. Undefined when it does not answer. */
+/** Counts the nodes and guests, if Proxmox answers. A host that is in no cluster gives only its name, as `node`. */
 async function readState(proxmox: ProxmoxPort, signal: AbortSignal): Promise<(Values & { node?: string }) | undefined> {
   try {
     const [{ nodes, guests }, status] = await Promise.all([

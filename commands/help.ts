@@ -119,29 +119,32 @@ export default defineCommand({
   ],
   async plan({ args, asker, cluster, channel, say, services }) {
     const place = { cluster: cluster || undefined, channel }
-    const limited = await Promise.all(roles.map((role) => services.access.poolsOf(asker.identity, place, role)))
-    const inPools = new Map(roles.map((role, i) => [role, limited[i]!]))
+    const poolsByRole = await Promise.all(roles.map((role) => services.access.poolsOf(asker.identity, place, role)))
+    const inPools = new Map(roles.map((role, i) => [role, poolsByRole[i]!]))
+
     const { language, role } = asker
     const reader: Reader = { say: say as Reader['say'], language, services, place, role, inPools }
+
     if (args.command === undefined) {
       const invite = (card: Answer): Answer => withInvitation({ text: '', ...card }, services, language)
       return abridge(invite(allCommands(reader)), invite(firstPage(reader)))
     }
 
-    const asked = tokenize(args.command.replace(/^\/?(?:pve\s+)?/i, ''))
-    const isWhole = parseChoice(['all'], asked.at(-1)?.text ?? '') !== undefined
-    if (isWhole) asked.pop()
-    if (asked.length === 0) return answer(allCommands(reader))
+    const tokens = tokenize(args.command.replace(/^\/?(?:pve\s+)?/i, ''))
+    const wantsAll = parseChoice(['all'], tokens.at(-1)?.text ?? '') !== undefined
+    if (wantsAll) tokens.pop()
+    if (tokens.length === 0) return answer(allCommands(reader))
 
-    const about = (write: (extent: Extent) => Answer): Plan =>
-      isWhole ? answer(write('whole')) : abridge(write('whole'), write('short'))
+    const answerWith = (write: (extent: Extent) => Answer): Plan =>
+      wantsAll ? answer(write('whole')) : abridge(write('whole'), write('short'))
 
-    const typed = asked.map(({ text }) => text.toLowerCase()).join(' ')
+    const typed = tokens.map(({ text }) => text.toLowerCase()).join(' ')
     const group = services.catalogue.groupNamed(typed)?.name
-    if (group !== undefined) return about((extent) => aboutGroup(group, extent, reader))
-    const found = services.catalogue.findExact(asked)
+    if (group !== undefined) return answerWith((extent) => aboutGroup(group, extent, reader))
+
+    const found = services.catalogue.findExact(tokens)
     if (!found) throw new Refused('unknown-command', { given: typed.slice(0, 80) })
-    return about((extent) => aboutCommand(found.entry, extent, reader))
+    return answerWith((extent) => aboutCommand(found.entry, extent, reader))
   },
 })
 

@@ -52,8 +52,10 @@ export default defineCommand({
   plan({ args, asker, say, services }) {
     // The answer is in the new language, not in the current one.
     const titles = { en: say('english'), es: say('spanish') }
+
     const { language } = args
     if (language === undefined) return answer({ title: titles[asker.language], text: say('other') })
+
     return act({
       title: say('will', { language }),
       shows: [],

@@ -55,6 +55,7 @@ export default defineCommand({
   async plan({ args, cluster, channel, asker, say, services }) {
     const entries = await readTrail({ services, asker, channel }, { ...args, cluster })
     if (entries.length === 0) return answer({ title: say('title', { count: 0 }), text: say('none') })
+
     const lines = args.format === 'json' ? entries.map(toJson) : asMarkdown(entries, say('changed'))
     const fileName = args.format === 'json' ? 'audit.jsonl' : 'audit.md'
     return answer({ title: say('title', { count: entries.length }), ...exportedAs(fileName, lines) })
@@ -64,28 +65,35 @@ export default defineCommand({
 /** Column names are fixed and in English, so that exports in all languages have the same format. */
 const columns = ['seq', 'at', 'kind', 'who', 'where', 'line', 'plan', 'approvals', 'job', 'upids', 'result']
 
-function asMarkdown(entries: readonly ReadEntry[], changed: string): string[] {
-  const row = (cells: readonly string[]) => `| ${cells.map(cell).join(' | ')} |`
-  return [
-    row(columns),
-    `|${columns.map(() => ' --- |').join('')}`,
-    ...entries.map(({ seq, record }) => row(record ? cells(record) : [String(seq), '', changed, ...Array(8).fill('')])),
-  ]
+function asMarkdown(entries: readonly ReadEntry[], modifiedLabel: string): string[] {
+  const writeRow = (texts: readonly string[]) => `| ${texts.map(escapeCell).join(' | ')} |`
+
+  const rows = entries.map(({ seq, record }) => {
+    // An entry with a wrong signature has no record, so only its number is shown.
+    if (!record) return writeRow([String(seq), '', modifiedLabel, ...Array(8).fill('')])
+    return writeRow(toCells(record))
+  })
+
+  return [writeRow(columns), `|${columns.map(() => ' --- |').join('')}`, ...rows]
 }
 
-function cells(record: AuditRecord): string[] {
+function toCells(record: AuditRecord): string[] {
   const { seq, at, kind, who, target, cluster, line, action, plan, effect, approvals = [], job, upids = [] } = record
-  const name = (one: typeof who) => (one ? [one.person, one.identity].filter(Boolean).join(' ') : '')
-  const sent = effect && [effect.step, effect.types.join('|'), effect.id, effect.node].filter(Boolean).join(' ')
+
+  const describePerson = (actor: typeof who) => (actor ? [actor.person, actor.identity].filter(Boolean).join(' ') : '')
+  const effectText = effect && [effect.step, effect.types.join('|'), effect.id, effect.node].filter(Boolean).join(' ')
+
   return [
     String(seq),
     at,
     kind,
-    name(who),
+    describePerson(who),
     [target, cluster].filter(Boolean).join(' '),
     [line, action && `(${action})`].filter(Boolean).join(' '),
-    plan ? `${plan.title}: ${plan.fields.map((field) => `${field.name} ${field.value}`).join(', ')}` : (sent ?? ''),
-    approvals.map(name).join(', '),
+    plan
+      ? `${plan.title}: ${plan.fields.map((field) => `${field.name} ${field.value}`).join(', ')}`
+      : (effectText ?? ''),
+    approvals.map(describePerson).join(', '),
     job ?? '',
     upids.join(' '),
     record.result ?? '',
@@ -93,7 +101,7 @@ function cells(record: AuditRecord): string[] {
 }
 
 /** Escapes a text for one cell of a Markdown table. */
-const cell = (text: string): string =>
+const escapeCell = (text: string): string =>
   text
     .replace(/\s+/g, ' ')
     .replace(/[\\|`<>[\]*_]/g, '\\$&')

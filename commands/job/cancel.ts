@@ -48,12 +48,15 @@ export default defineCommand({
   },
   examples: [{ say: 'job cancel j-4f2a9c', refuses: 'unknown-job' }],
   async plan({ args, channel, asker, say, services, path }) {
-    const seeker = { services, asker, channel }
-    const job = await findJob(seeker, args.job)
-    await mayChange(seeker, job, path)
+    const lookup = { services, asker, channel }
+    const job = await findJob(lookup, args.job)
+    await mayChange(lookup, job, path)
     if (job.endedAt !== undefined) throw new Refused('already-ended', { job: job.id })
+
     const title = say('title', { title: job.title })
+    // A UPID is `UPID:node:pid:pstart:starttime:type:id:user:`.
     const tasks = job.upids.map((upid) => ({ upid, node: upid.split(':')[1] ?? '', type: upid.split(':')[5] ?? '' }))
+
     return act({
       title,
       shows: [{ name: services.words[asker.language].say.job, value: job.id, short: shortJobId(job.id) }],
@@ -62,9 +65,9 @@ export default defineCommand({
         clicks: tasks.map(({ type, node }) => say('clickTask', { type, node })),
       },
       async act() {
-        const done = await services.jobs.cancel(job.id, asker.identity)
-        if (done === 'ended') throw new Refused('already-ended', { job: job.id })
-        return { title, text: say(done === 'left-queue' ? 'leftQueue' : 'stopping'), job: job.id }
+        const result = await services.jobs.cancel(job.id, asker.identity)
+        if (result === 'ended') throw new Refused('already-ended', { job: job.id })
+        return { title, text: say(result === 'left-queue' ? 'leftQueue' : 'stopping'), job: job.id }
       },
     })
   },

@@ -47,20 +47,22 @@ export default defineCommand({
   },
   examples: [{ say: 'job retry j-4f2a9c', refuses: 'unknown-job' }],
   async plan({ args, channel, asker, say, services, path }) {
-    const seeker = { services, asker, channel }
-    const job = await findJob(seeker, args.job)
-    await mayChange(seeker, job, path)
+    const lookup = { services, asker, channel }
+    const job = await findJob(lookup, args.job)
+    await mayChange(lookup, job, path)
+
     if (job.endedAt === undefined) throw new Refused('not-ended', { job: job.id })
     if (job.state === 'ok') throw new Refused('went-well', { job: job.id })
+
     const title = say('title', { title: job.title })
     return act({
       title,
       shows: [{ name: services.words[asker.language].say.job, value: job.id, short: shortJobId(job.id) }],
       explain: { shell: [], clicks: [] },
       async act() {
-        const next = await services.jobs.retry(job.id, asker.identity)
-        if (!next) throw new Refused('not-ended', { job: job.id })
-        return { title, text: say('again', { id: shortJobId(next.id) }), job: next.id }
+        const newJob = await services.jobs.retry(job.id, asker.identity)
+        if (!newJob) throw new Refused('not-ended', { job: job.id })
+        return { title, text: say('again', { id: shortJobId(newJob.id) }), job: newJob.id }
       },
     })
   },

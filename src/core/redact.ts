@@ -2,8 +2,8 @@
 export const hidden = '[secret]'
 
 /**
- * How secrets are called, with something in front: `root-password`, `cipassword`. Without a limit for that, a long line
- * takes half a second.
+ * Matches the names of secrets, also with a prefix, as in `root-password` or `cipassword`. The prefix has a limited length, or a
+ * long line would take half a second.
  */
 const secretName = `(?:${[
   String.raw`[\w-]{0,20}(?:password|secret|token)`,
@@ -50,9 +50,9 @@ const patterns: readonly [RegExp, string][] = [
 ]
 
 /** Long strings of mixed characters are probably secrets. Checksums, fingerprints and paths of backups are public and kept. */
-const long = /((?:checksum|sha\d|digest|fingerprint|ssh-\w)\S{0,60}?[:=\s])?([A-Za-z0-9+/_-]{32,}={0,2})/gi
+const longStringPattern = /((?:checksum|sha\d|digest|fingerprint|ssh-\w)\S{0,60}?[:=\s])?([A-Za-z0-9+/_-]{32,}={0,2})/gi
 
-const isMixed = (text: string): boolean =>
+const looksRandom = (text: string): boolean =>
   /^[\da-f]+$/i.test(text) || (/[a-z]/.test(text) && /[A-Z]/.test(text) && /\d/.test(text))
 
 /** A word in one case or capitalized, with short numbers before or after it: `edk2`, `4M`, `QemuServer`, `LVMPlugin`, `x86`. */
@@ -78,7 +78,7 @@ function hideUnlessPath(text: string, following: string): string {
   if (!knownRoot.test(text)) return hidden
 
   const names = text.split('/')
-  const firstRandom = names.findIndex((name) => !isWords(name) && isMixed(name))
+  const firstRandom = names.findIndex((name) => !isWords(name) && looksRandom(name))
   const rest = firstRandom < 0 ? '' : names.slice(firstRandom).join('/')
   return rest.length < 32 ? text : [...names.slice(0, firstRandom), hidden].join('/')
 }
@@ -89,9 +89,12 @@ function hideUnlessPath(text: string, following: string): string {
 export function redact(text: string): string {
   // macOS types `ñ` as two characters.
   let clean = text.normalize('NFC')
-  for (const [pattern, instead] of patterns) clean = clean.replace(pattern, instead)
-  return clean.replace(long, (whole, publicName: string | undefined, word: string, offset: number) => {
-    if (publicName !== undefined || !isMixed(word) || word.includes('/vzdump-')) return whole
+  for (const [pattern, replacement] of patterns) clean = clean.replace(pattern, replacement)
+
+  return clean.replace(longStringPattern, (whole, publicName: string | undefined, word: string, offset: number) => {
+    const isPublic = publicName !== undefined || word.includes('/vzdump-')
+    if (isPublic || !looksRandom(word)) return whole
+
     const end = offset + whole.length
     return hideUnlessPath(word, clean.slice(end, end + 8))
   })

@@ -34,14 +34,16 @@ export async function withHintButtons(
   services: DispatchServices,
 ): Promise<Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>> {
   if (!message.error) return { message }
-  const named = read && argumentsOf(read).cluster
+
+  const namedCluster = read && readGivenArguments(read).cluster
 
   const commands: string[] = []
   const offers: CommandLine[] = []
   for (const line of withCommands(message.error, services.catalogue).commands ?? []) {
     const offer = services.catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))!
-    const cluster = await findCluster(argumentsOf(offer).cluster ?? named, conversation, services)
+    const cluster = await findCluster(readGivenArguments(offer).cluster ?? namedCluster, conversation, services)
     if (!(await canRun(offer.entry, cluster, conversation, services))) continue
+
     commands.push(line)
     offers.push(offer)
   }
@@ -51,25 +53,26 @@ export async function withHintButtons(
   if (!first) return { message: { ...message, error } }
 
   const offered = { ...message, error, actions: fixButtons(words, own, error) }
-  const ownCluster = argumentsOf(first).cluster
-  const cluster = await findCluster(ownCluster ?? named, conversation, services)
+  const offersCluster = readGivenArguments(first).cluster
+  const cluster = await findCluster(offersCluster ?? namedCluster, conversation, services)
+
   // Only a line with arguments can name a guest, and most refusals need not wait for the cluster's clock.
   const needsDate = cluster !== undefined && offers.some(mayNameGuest)
   return {
     message: offered,
     // A click adds the card's cluster to the line.
-    cluster: ownCluster === undefined ? cluster : undefined,
+    cluster: offersCluster === undefined ? cluster : undefined,
     seenAtSeconds: needsDate ? await dateButtons(offered, () => services.clusters.get(cluster)) : undefined,
   }
 }
 
-const argumentsOf = ({ entry, rest }: CommandLine) => readArguments(rest, entry.command).given
+const readGivenArguments = ({ entry, rest }: CommandLine) => readArguments(rest, entry.command).given
 
 const mayNameGuest = ({ entry, rest }: CommandLine): boolean => entry.command.cluster !== false && rest.length > 0
 
 /** The refusal must be shown whatever fails here, if only without its buttons. */
-const findCluster = (named: string | undefined, conversation: Conversation, services: DispatchServices) =>
-  chooseCluster(named, conversation, services).catch(() => undefined)
+const findCluster = (namedCluster: string | undefined, conversation: Conversation, services: DispatchServices) =>
+  chooseCluster(namedCluster, conversation, services).catch(() => undefined)
 
 async function canRun(
   { command }: Entry,

@@ -1,3 +1,4 @@
+/** Writes the cards of `help` that list commands: the first page, all commands, and one group. */
 import type { Entry } from '../catalogue.ts'
 import type { Answer } from '../command.ts'
 import { commandButton, type Field } from '../message.ts'
@@ -23,9 +24,9 @@ const groupRows = 5
 /** The everyday commands, and the topics under which all others are found. */
 export function firstPage(reader: Reader): Answer & { text: string } {
   const { say, language, services, role } = reader
-  const open = services.catalogue.entries.filter((entry) => may(entry, reader))
+  const allowed = services.catalogue.entries.filter((entry) => may(entry, reader))
   const rows = firstCommands
-    .flatMap((path) => open.filter((entry) => entry.path === path))
+    .flatMap((path) => allowed.filter((entry) => entry.path === path))
     .slice(0, firstPageRows)
     .map(({ path, command }) => [typed(path, reader), command.text[language].summary])
 
@@ -35,7 +36,8 @@ export function firstPage(reader: Reader): Answer & { text: string } {
     const name = say('needs', { role: services.words[language].roles.viewer })
     fields.push({ name, value: say('holders', { commands: say('clusterCommands'), who: holdersOf('viewer', reader) }) })
   }
-  const groups = [...new Set(open.flatMap(({ group }) => group ?? []))].sort(byNeed)
+
+  const groups = [...new Set(allowed.flatMap(({ group }) => group ?? []))].sort(byNeed)
   fields.push({ name: say('topics'), value: groups.map((group) => typed(group, reader)).join(', '), weight: 'detail' })
 
   return {
@@ -51,25 +53,30 @@ export function firstPage(reader: Reader): Answer & { text: string } {
 export function allCommands(reader: Reader): Answer {
   const { say, language, services } = reader
   const { catalogue } = services
-  const open = catalogue.entries.filter((entry) => may(entry, reader))
-  const names = [...new Set(open.map(({ group, path }) => group ?? path))].sort(byNeed)
+  const allowed = catalogue.entries.filter((entry) => may(entry, reader))
+  const names = [...new Set(allowed.map(({ group, path }) => group ?? path))].sort(byNeed)
   const rows = names.map((name) => [
     typed(name, reader),
     catalogue.get(name)?.command.text[language].summary ??
-      `${summaryOf(name, reader)} (${verbsOf(inGroup(open, name), reader)})`,
+      `${summarizeGroup(name, reader)} (${listVerbs(listGroupEntries(allowed, name), reader)})`,
   ])
 
   const table = { columns: [say('command'), say('about')], rows }
-  return { title: say('title'), text: say('text'), table, fields: [...poolFields(reader), ...closedFields(reader)] }
+  return {
+    title: say('title'),
+    text: say('text'),
+    table,
+    fields: [...poolFields(reader), ...forbiddenCommandFields(reader)],
+  }
 }
 
-function closedFields(reader: Reader): Field[] {
+function forbiddenCommandFields(reader: Reader): Field[] {
   const { say, language, services } = reader
   return roles.flatMap((needed) => {
-    const closed = services.catalogue.entries.filter((entry) => entry.command.role === needed && !may(entry, reader))
-    if (closed.length === 0) return []
+    const forbidden = services.catalogue.entries.filter((entry) => entry.command.role === needed && !may(entry, reader))
+    if (forbidden.length === 0) return []
 
-    const commands = closed.map(({ path }) => typed(path, reader)).join(', ')
+    const commands = forbidden.map(({ path }) => typed(path, reader)).join(', ')
     const value = say('holders', { commands, who: holdersOf(needed, reader) })
     return { name: say('needs', { role: services.words[language].roles[needed] }), value }
   })
@@ -84,13 +91,13 @@ export function aboutGroup(group: string, extent: Extent, reader: Reader): Answe
   const { say, language, services } = reader
   const { labels, roles: roleNames } = services.words[language]
   const name = typed(group, reader)
-  const entries = inGroup(services.catalogue.entries, group)
-  const openFirst = entries.toSorted((a, b) => Number(may(b, reader)) - Number(may(a, reader)))
-  const shown = extent === 'whole' ? entries : openFirst.slice(0, groupRows)
+  const entries = listGroupEntries(services.catalogue.entries, group)
+  const allowedFirst = entries.toSorted((a, b) => Number(may(b, reader)) - Number(may(a, reader)))
+  const shown = extent === 'whole' ? entries : allowedFirst.slice(0, groupRows)
   const others = entries.filter((entry) => !shown.includes(entry))
 
   const fields: Field[] = []
-  if (others.length > 0) fields.push({ name: say('moreCommands'), value: verbsOf(others, reader), weight: 'detail' })
+  if (others.length > 0) fields.push({ name: say('moreCommands'), value: listVerbs(others, reader), weight: 'detail' })
   const aliases = otherNames(services.catalogue.groups.get(group)?.aliases, name, reader)
   if (aliases.length > 0) fields.push({ name: say('also'), value: aliases.join(', '), weight: 'detail' })
 
@@ -99,8 +106,9 @@ export function aboutGroup(group: string, extent: Extent, reader: Reader): Answe
     command.text[language].summary,
     command.role === 'anyone' ? say('anyone') : roleNames[command.role],
   ])
+
   const card: Answer = {
-    title: `${name}: ${summaryOf(group, reader)}`,
+    title: `${name}: ${summarizeGroup(group, reader)}`,
     text: say('details', { command: shown[0]?.path ?? group }),
     fields,
     table: { columns: [say('command'), say('about'), labels.role], rows },
@@ -110,11 +118,11 @@ export function aboutGroup(group: string, extent: Extent, reader: Reader): Answe
   return card
 }
 
-const summaryOf = (group: string, { services, language }: Reader): string =>
+const summarizeGroup = (group: string, { services, language }: Reader): string =>
   services.catalogue.groups.get(group)?.text[language].summary ?? ''
 
-const inGroup = (entries: readonly Entry[], group: string): Entry[] =>
+const listGroupEntries = (entries: readonly Entry[], group: string): Entry[] =>
   entries.filter((entry) => entry.group === group).sort((a, b) => byNeed(a.path, b.path))
 
-const verbsOf = (entries: readonly Entry[], reader: Reader): string =>
+const listVerbs = (entries: readonly Entry[], reader: Reader): string =>
   entries.map(({ path }) => typed(path, reader).replace(/^\S+ /, '')).join(', ')

@@ -1,3 +1,4 @@
+/** Decides whether a channel takes commands, and which cluster a line means. */
 import type { Conversation } from '../alerts.ts'
 import { isDirectMessage, type Speaker } from '../direct-messages.ts'
 import { Refused } from '../errors.ts'
@@ -13,9 +14,11 @@ export interface Addressing extends Pick<DispatchServices, 'alerts' | 'clusterNa
 
 /** The web chat and direct messages always take commands. Roles decide there who may run them. */
 export function takesCommands(speaker: Speaker, { channels }: Pick<Addressing, 'channels'>): boolean {
-  const open = channels.taken()
+  const openChannels = channels.taken()
   const { target } = speaker
-  return open === undefined || open.includes(target) || target.startsWith('web:') || isDirectMessage(speaker)
+  return (
+    openChannels === undefined || openChannels.includes(target) || target.startsWith('web:') || isDirectMessage(speaker)
+  )
 }
 
 const platformOf = (target: Target): string => target.split(':')[0]!
@@ -25,9 +28,9 @@ export function requireOpenChannel(speaker: Speaker, services: Pick<Addressing, 
   if (takesCommands(speaker, services)) return
 
   // A chat can link only its own channels, so those of another chat are given by the name of that chat.
-  const open = services.channels.taken() ?? []
-  const linkable = open.filter((channel) => platformOf(channel) === platformOf(speaker.target))
-  const named = linkable.length > 0 ? linkable : open.map(platformOf)
+  const openChannels = services.channels.taken() ?? []
+  const linkable = openChannels.filter((channel) => platformOf(channel) === platformOf(speaker.target))
+  const named = linkable.length > 0 ? linkable : openChannels.map(platformOf)
   throw new Refused('wrong-channel', { channels: [...new Set(named)].join(', ') })
 }
 
@@ -50,8 +53,8 @@ export async function knownClusters(
 
 /**
  * The cluster that a line means: the one that was typed, else that of the alert in whose thread it stands, else the channel's,
- * else the only one. In a direct message it is also the only one that the person is being alerted about. Undefined if that leaves
- * several, and for somebody who may know of none.
+ * else the only one. In a direct message it is also the only one that the person is being alerted about. No cluster is chosen if
+ * that leaves several, or if the person may know of none.
  * @throws Refused `unknown-cluster`
  */
 export async function chooseCluster(
@@ -62,11 +65,12 @@ export async function chooseCluster(
   const { alerts, channels, clusterNames } = services
   const known = await knownClusters(conversation, services)
   if (known.length === 0 && clusterNames.length > 0) return undefined
+
   if (named !== undefined) return clusterNames.includes(named) ? named : findClusterInAnyCase(named, known)
   if (clusterNames.length === 1) return clusterNames[0]
 
-  const ofPlace = (await alerts?.clusterOfThread(conversation)) ?? channels.clusterOf(conversation.target)
-  if (ofPlace !== undefined || !isDirectMessage(conversation)) return ofPlace
+  const placeCluster = (await alerts?.clusterOfThread(conversation)) ?? channels.clusterOf(conversation.target)
+  if (placeCluster !== undefined || !isDirectMessage(conversation)) return placeCluster
   if (known.length === 1) return known[0]
 
   const alerting = (await alerts?.clustersAlerting(conversation)) ?? []
@@ -74,8 +78,8 @@ export async function chooseCluster(
 }
 
 function findClusterInAnyCase(named: string, known: readonly string[]): string {
-  const alike = known.filter((name) => name.toLowerCase() === named.toLowerCase())
-  if (alike.length === 1) return alike[0]!
+  const matches = known.filter((name) => name.toLowerCase() === named.toLowerCase())
+  if (matches.length === 1) return matches[0]!
   throw new Refused('unknown-cluster', { given: named, clusters: known.join(', '), first: known[0] ?? '' })
 }
 

@@ -19,24 +19,25 @@ export function withExactLine(answer: Answer, line: string, others: readonly Off
     text: [part.text, note].filter(Boolean).join('\n'),
   })
 
-  const taught = withNote(answer)
-  if (answer.abridged) taught.abridged = withNote(answer.abridged)
-  return withButtons(taught, others)
+  const annotated = withNote(answer)
+  if (answer.abridged) annotated.abridged = withNote(answer.abridged)
+  return withButtons(annotated, others)
 }
 
 export function withButtons(answer: Answer, offers: readonly Offer[]): Answer {
-  const own = answer.actions ?? []
-  const added = offers.map(buttonOf).filter(({ id }) => !own.some((action) => action.id === id))
-  return added.length === 0 ? answer : { ...answer, actions: [...own, ...added] }
+  const existing = answer.actions ?? []
+  const added = offers.map(buttonOf).filter(({ id }) => !existing.some((action) => action.id === id))
+  return added.length === 0 ? answer : { ...answer, actions: [...existing, ...added] }
 }
 
-/** Asks before anything runs. For a program it is a refusal as before, since nothing was done. */
+/** Asks before anything runs. A program that reads the card sees a refusal, since nothing was done. */
 export function offerCard(offers: readonly Offer[], clusterArgument: string, language: Language): Message {
   const texts = resolverTexts[language]
   const commands = offers.map(({ reading }) => reading.line + clusterArgument)
   const [only] = offers
 
-  if (offers.length === 1 && only && only.kind !== 'answer' && only.reading.isChange) {
+  const isSingleChange = offers.length === 1 && only !== undefined && only.kind !== 'answer' && only.reading.isChange
+  if (isSingleChange) {
     const button = commandButton(only.reading.line, only.kind === 'form' ? texts.openForm : texts.run)
     return {
       title: fill(texts.question, { title: shortTitle(only.title) }),
