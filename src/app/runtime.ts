@@ -48,11 +48,19 @@ export function openLog(environment: Environment, name: string): Logger {
   return pino(options, { write: (json) => void process.stdout.write(readableLogLine(json)) })
 }
 
+let catalogueOfProcess: Promise<Catalogue> | undefined
+
+/** A bot and a worker in one process share the catalogue, and with it the resolver's index. */
+export function loadCatalogue(): Promise<Catalogue> {
+  catalogueOfProcess ??= readCatalogue()
+  return catalogueOfProcess
+}
+
 /**
  * Loads every file of commands/ and workers/. A command is named by its path: commands/vm/create.ts is `vm create`. A kind of job is
  * named by its file alone, because stored jobs carry that name: workers/guests/vm-create.ts is `vm-create`.
  */
-export async function loadCatalogue(): Promise<Catalogue> {
+async function readCatalogue(): Promise<Catalogue> {
   const commands = new Map<string, Command>()
   const groups = new Map<string, Group>()
   const workers = new Map<string, Worker>()

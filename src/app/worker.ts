@@ -45,6 +45,8 @@ interface WorkerOptions {
   root?: boolean
   /** If no channel is configured, the lab posts incidents to its own chat. */
   lab?: boolean
+  /** For tests on a fast simulator: how much more often jobs read what they wait for. @default 1 */
+  tempo?: number
 }
 
 /**
@@ -107,7 +109,7 @@ export async function runWorker(
   const { config, writers } = options
   const lab = options.lab === true
   const jobService = openJobService(runtime, writers)
-  const tasks = startTaskPollers(runtime, writers)
+  const tasks = startTaskPollers(runtime, writers, options.tempo)
   const access = openAccess(runtime)
   const root = options.root ? openRoot(config, runtime.nodes, writers) : undefined
   const rootAnswers = root && answerRootQuestions(runtime, root, writers)
@@ -122,7 +124,6 @@ export async function runWorker(
   const expiries = startExpiryChecks(runtime, planning.services)
   const briefs = startBriefs(runtime, planning.services)
 
-  const rootPort = root ? { root } : {}
   const worker = new JobRunner({
     redis: runtime.queueRedis,
     subscriber: runtime.subscriber,
@@ -133,12 +134,13 @@ export async function runWorker(
     ports: {
       runs: runtime.runs,
       takeoverMs: options.environment.takeoverMs,
+      tempo: options.tempo,
       actedJobs: runtime.actedJobs,
       expectations: runtime.expectations,
       audit: runtime.audit.log.append,
       outbox: runtime.outbox,
       secrets: options.secrets,
-      ...rootPort,
+      root,
       access,
       services: {
         drills,
@@ -212,6 +214,7 @@ const queueAccess = (runtime: Runtime) => ({ ...runtime, redis: runtime.queueRed
 function startTaskPollers(
   runtime: Runtime,
   writers: Writers,
+  tempo: number | undefined,
 ): { boards: Map<string, RedisTaskBoard>; stop(): Promise<unknown> } {
   const { queueRedis: redis, subscriber, prefix, seal } = runtime
   const boards = new Map<string, RedisTaskBoard>()
@@ -225,6 +228,7 @@ function startTaskPollers(
       proxmox: writers.get(cluster),
       board,
       clock: { now: Date.now, wait: pause },
+      tempo,
       onError: (error) => runtime.log.warn({ cluster, error: String(error) }, 'task poller'),
     })
     poller.start()

@@ -12,7 +12,7 @@ const headings = {
   en: {
     title: '# Commands',
     intro:
-      'Made from the commands themselves by `npm run docs`. In Slack and the web chat a line begins with `/pve`; in Discord with the first word, as in `/vm create`.',
+      'Made from the commands themselves by `npm run docs`. In Slack and the web chat a line begins with `/pve`; in Discord with the first word, as in `/vm create`. A command for which `/vm` has no room has a hyphen: `/vm-replicate`.',
     columns: ['argument', 'wanted', 'default', ''],
     required: 'required',
     aliases: 'Also: {aliases}.',
@@ -28,7 +28,7 @@ const headings = {
   es: {
     title: '# Comandos',
     intro:
-      'Se genera a partir de los propios comandos con `npm run docs`. En Slack y en el chat web la línea empieza con `/pve`; en Discord con la primera palabra, como en `/vm create`.',
+      'Se genera a partir de los propios comandos con `npm run docs`. En Slack y en el chat web la línea empieza con `/pve`; en Discord con la primera palabra, como en `/vm create`. Un comando que no cabe en `/vm` lleva un guion: `/vm-replicate`.',
     columns: ['argumento', 'se espera', 'por defecto', ''],
     required: 'obligatorio',
     aliases: 'También: {aliases}.',

@@ -24,7 +24,7 @@ export interface RunPorts {
   /** The jobs that have sent something to Proxmox, by all hosts; kept on this one. Absent: each job may have. */
   actedJobs?: Pick<EndedJobs, 'of' | 'add'>
   /** root@pam; absent in a process that does not hold root's password. */
-  root?: ProxmoxRootPort
+  root?: ProxmoxRootPort | undefined
   /** The tokens for managing access. */
   access?: ProxmoxAccessPort
   /** For workers that ask for a secret. */

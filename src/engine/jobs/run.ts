@@ -271,7 +271,8 @@ export class Run {
       stopAsked: () => this.#stopAsked(),
       // A retry runs under another id and may use what the failed run has claimed.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
-      until: (read, times) => waitFor(read, times, { signal, now: ports.now }),
+      until: (read, { everyMs, withinMs }) =>
+        waitFor(read, { everyMs: everyMs / (ports.tempo ?? 1), withinMs }, { signal, now: ports.now }),
       follow: (name, upid) => this.#follow(name, upid),
       saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
       part: (place, job) => runPart(parent, place, job),

@@ -8,7 +8,6 @@ import { type Affinities, affinitiesOf } from '../affinity.ts'
 import { findStartBlockers, type StartBlocker } from '../prediction/start-blockers.ts'
 import { readStartFacts } from '../prediction/start-facts.ts'
 
-export type { ReasonCode } from './reason.ts'
 
 /** What is known of a guest and of its cluster. Anything that could not be read is left out. */
 export interface WhyFacts {
