@@ -5,8 +5,8 @@ import { fill } from '../src/core/language.ts'
 import { commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
 import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../src/features/incidents/affected.ts'
-import { titleOf } from '../src/features/incidents/cards/incident-card.ts'
-import { guestTitle, readerOf } from '../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
+import { createReader, guestTitle } from '../src/features/incidents/cards/incident-lines.ts'
 import type { Incident } from '../src/features/incidents/incidents.ts'
 import { readCluster } from '../src/features/incidents/read-cluster.ts'
 
@@ -76,7 +76,7 @@ export default defineCommand({
   },
   examples: [{ say: 'down', answers: true }],
   async plan({ proxmox, cluster, asker, say, services, signal }) {
-    const reader = readerOf(services.words, services.access, asker)
+    const reader = createReader(services.words, services.access, asker)
     const [{ nodes, guests, isQuorate }, incidents] = await Promise.all([
       readCluster(proxmox, { isWanted: () => true, timeoutMs, signal }),
       services.incidents.list({ cluster, live: true, most: 50 }),
@@ -93,7 +93,9 @@ export default defineCommand({
       if (restCount > 0) lines.push(fill(reader.words.incidents.moreGuests, { count: restCount }))
       return lines.join('\n')
     }
-    const incidentLines = incidents.map((incident) => `${titleOf(incident, reader)} (\`incident show ${incident.id}\`)`)
+    const incidentLines = incidents.map(
+      (incident) => `${incidentTitle(incident, reader)} (\`incident show ${incident.id}\`)`,
+    )
 
     const counts = { nodeCount: nodes.length, runningCount: running.length, guestCount: guests.length }
     const problems: string[] = []

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
-import { type Quorum, qdeviceOf, quorumOf } from '../src/cluster/ha/quorum.ts'
+import { computeQuorum, parseQdevice, type Quorum } from '../src/cluster/ha/quorum.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { Field, State } from '../src/core/message.ts'
@@ -75,8 +75,8 @@ export default defineCommand({
       return answer({ title: say('lone', { node: members[0]?.name ?? proxmox.cluster }), text: say('loneText') })
     }
 
-    const qdevice = qdeviceOf(device, members.length)
-    const quorum = quorumOf({ quorate: cluster.quorate, members, votes, qdevice })
+    const qdevice = parseQdevice(device, members.length)
+    const quorum = computeQuorum({ quorate: cluster.quorate, members, votes, qdevice })
     const areVotesKnown = votes.length > 0
 
     const advice: string[] = []

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
 import { isCephType, readCeph } from '../src/cluster/ceph/read.ts'
 import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
-import { qdeviceOf, quorumOf } from '../src/cluster/ha/quorum.ts'
+import { computeQuorum, parseQdevice } from '../src/cluster/ha/quorum.ts'
 import { nodeRow } from '../src/cluster/nodes/describe-node.ts'
 import { formatSize } from '../src/core/args.ts'
 import { nearlyFullPercent } from '../src/core/cards/marks.ts'
@@ -16,8 +16,8 @@ import type { Words } from '../src/core/ports.ts'
 import type { Jobs } from '../src/core/services.ts'
 import { tableOf } from '../src/core/table.ts'
 import { readHealthLine } from '../src/features/health/cards.ts'
-import { titleOf } from '../src/features/incidents/cards/incident-card.ts'
-import { type Reader, readerOf } from '../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
+import { createReader, type Reader } from '../src/features/incidents/cards/incident-lines.ts'
 import type { Incident } from '../src/features/incidents/incidents.ts'
 import type { ClusterStatus, Guest, HaEntry, Node, Qdevice, StorageOnNode, Task, Votes } from '../src/proxmox/port.ts'
 import { taskTitle } from '../src/proxmox/tasks/task-history.ts'
@@ -167,7 +167,7 @@ export default defineCommand({
       ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
       tasksLine(tasks, guests, texts),
       jobsLine(jobs, texts),
-      incidentsLine(incidents, readerOf(services.words, services.access, asker), texts),
+      incidentsLine(incidents, createReader(services.words, services.access, asker), texts),
       await readHealthLine(services.health, cluster, asker),
     ]
     const lines = [quorum, ...otherLines]
@@ -288,7 +288,12 @@ function quorumLine(status: ClusterStatus | undefined, votes: Votes[], device: Q
   const { cluster, members } = status
   if (!cluster) return { name, value: say('lone'), state: 'ok', weight: 'detail' }
 
-  const quorum = quorumOf({ quorate: cluster.quorate, members, votes, qdevice: qdeviceOf(device, members.length) })
+  const quorum = computeQuorum({
+    quorate: cluster.quorate,
+    members,
+    votes,
+    qdevice: parseQdevice(device, members.length),
+  })
   let state: State = 'ok'
   if (!quorum.quorate) state = 'failed'
   else if (!quorum.margin) state = 'warning'
@@ -371,13 +376,13 @@ function incidentsLine(incidents: Incident[] | undefined, reader: Reader, { say,
   const name = say('incidents')
   if (!incidents) return unknownLine(name, say('incidentsUnknown'), words)
 
-  const entries = incidents.slice(0, maxTasks).map((incident) => `${titleOf(incident, reader)} (${incident.id})`)
+  const entries = incidents.slice(0, maxTasks).map((incident) => `${incidentTitle(incident, reader)} (${incident.id})`)
   const line = listLine(name, entries, words.say.none)
   if (incidents.length === 0) return line
 
   const short = incidents
     .slice(0, maxTasks)
-    .map((incident) => titleOf(incident, reader))
+    .map((incident) => incidentTitle(incident, reader))
     .join('\n')
   return { ...line, short, state: 'warning', problem: say('openIncidents', { count: incidents.length }) }
 }

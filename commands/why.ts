@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { guestTitle } from '../src/cluster/guests/guest.ts'
-import { findManaged, type HaSite, numberOf, readHa, sidOf } from '../src/cluster/guests/ha-state.ts'
+import { findManaged, type HaSite, readHa, sidOf, vmidOfSid } from '../src/cluster/guests/ha-state.ts'
 import { describeOutlook, type OutlookNode, outlookFields } from '../src/cluster/ha/prediction/outlook.ts'
-import { whyOf } from '../src/cluster/ha/why/why.ts'
+import type { ReasonCode } from '../src/cluster/ha/why/reason.ts'
+import { findReasons } from '../src/cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../src/cluster/ha/why/why-facts.ts'
-import { type ReasonCode } from '../src/cluster/ha/why/reason.ts'
 import { arg } from '../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../src/core/command.ts'
 import { findGuest } from '../src/core/guests/find.ts'
@@ -181,7 +181,7 @@ type Subject = Omit<ReturnType<typeof findManaged>, 'resource'>
 
 /** HA may still manage a guest that no longer exists; `guest` is then absent. */
 function findSubject(site: HaSite, given: string, cluster: string): Subject {
-  const isManaged = site.managed.some(({ sid }) => sid === given || String(numberOf(sid)) === given)
+  const isManaged = site.managed.some(({ sid }) => sid === given || String(vmidOfSid(sid)) === given)
   if (isManaged) return findManaged(site, given, cluster)
 
   const guest = findGuest(site.guests, given, cluster)
@@ -196,7 +196,7 @@ function explainGuest(
   reader: Reader,
 ): Answer {
   const { say, words } = reader
-  const [mainReason, ...otherReasons] = whyOf(facts).map(({ code, values, raw }) => {
+  const [mainReason, ...otherReasons] = findReasons(facts).map(({ code, values, raw }) => {
     const sentence = fill(words.ha.reasons[code], { ...values, vmid }).trim()
     return { code, text: raw ? `${sentence}\n${raw}` : sentence }
   })

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { type GuestPlan, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { someNode } from '../../src/cluster/guests/ha-state.ts'
 import {
   changesOneOrMany,
@@ -113,7 +113,7 @@ export default defineCommand({
     const excludedKeys = [...disks, ...hostPaths].filter(({ isBackedUp }) => !isBackedUp).map(({ key }) => key)
     if (excludedKeys.length > 0) shows.push({ name: say('excluded'), value: excludedKeys.join(', ') })
 
-    return runOnGuest(context, facts, backupRun.job({ ...idOf(guest), ...options }), {
+    return runOnGuest(context, facts, backupRun.job({ ...toGuestId(guest), ...options }), {
       ...plan,
       shows,
       shell: shell(guest),

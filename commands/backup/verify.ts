@@ -8,7 +8,7 @@ import {
   storageField,
 } from '../../src/cluster/backups/restore-plan.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
-import { toolOf } from '../../src/cluster/guests/guest.ts'
+import { guestCliName } from '../../src/cluster/guests/guest.ts'
 import { arg, MiB } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
@@ -105,7 +105,7 @@ export default defineCommand({
 
     const payload = { ...order, name: nameWith('verify'), original: title, timeoutSeconds: args.timeout }
     const bootSteps = usesRoot ? [] : ['set VMID --delete net0', 'start VMID', 'stop VMID']
-    const steps = [...bootSteps, 'destroy VMID'].map((step) => `${toolOf(order)} ${step}`)
+    const steps = [...bootSteps, 'destroy VMID'].map((step) => `${guestCliName(order)} ${step}`)
     return run(backupVerify.job(payload), {
       title: say('title', { guest: title }),
       running: say('running', { guest: title }),

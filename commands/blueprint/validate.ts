@@ -7,7 +7,7 @@ import { findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
-import { type Blueprint, secondsOf } from '../../src/features/blueprints/schema.ts'
+import { type Blueprint, parseSeconds } from '../../src/features/blueprints/schema.ts'
 import { describeChecks } from '../../src/features/drills/plan-card.ts'
 import { approvedPart, planDrill, readDrillFacts } from '../../src/features/drills/predict.ts'
 import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
@@ -138,7 +138,7 @@ export default defineCommand({
       warnings.push(...describeChecks(plan.checks, 'warn', order, words))
 
       const title = say('drill', { node, kind: words.ha.impact.kinds[kind] })
-      const drill = { title, drill: order, within: secondsOf(within), expect }
+      const drill = { title, drill: order, within: parseSeconds(within), expect }
       return { node, within, drill, warnings, approved: approvedPart(plan) }
     }
   },

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { joinNames, listProblems, stateOfProblems } from '../../src/cluster/ceph/problems.ts'
 import { readCeph } from '../../src/cluster/ceph/read.ts'
-import { describeRedundancy, redundancyOf } from '../../src/cluster/ceph/redundancy.ts'
+import { describeRedundancy, judgeRedundancy } from '../../src/cluster/ceph/redundancy.ts'
 import { findSlowOsds, readDetails } from '../../src/cluster/ceph/status/status-details.ts'
 import { statusTexts } from '../../src/cluster/ceph/status/texts.ts'
 import { describeForecast } from '../../src/cluster/storage/forecast.ts'
@@ -115,7 +115,7 @@ export default defineCommand({
     // While data is unavailable, a disk that is down may hold its last copy.
     if (replaceable && state !== 'failed') downLines.push(say('replace', { id: replaceable.id }))
     const slow = joinNames(findSlowOsds(osds).map((osd) => `${nameOsd(osd)} ${osd.latencyMs} ms`))
-    const lacksCopies = ['degraded', 'unavailable'].includes(redundancyOf(status))
+    const lacksCopies = ['degraded', 'unavailable'].includes(judgeRedundancy(status))
     const counts = [
       fill(texts.osdsUp, { up: status.upOsdCount, count: status.osdCount }),
       say('monitors', {

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { quorumOf } from '../../src/cluster/ha/quorum.ts'
+import { computeQuorum } from '../../src/cluster/ha/quorum.ts'
 import { readVoters } from '../../src/cluster/ha/voters.ts'
 import { readAnsweringNodes } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
@@ -65,7 +65,7 @@ export default defineCommand({
       readAnsweringNodes(proxmox, signal),
     ])
     if (voters.quorate) throw new Refused('has-quorum', { cluster })
-    const { expected, present, needed, offline: unsorted } = quorumOf(voters)
+    const { expected, present, needed, offline: unsorted } = computeQuorum(voters)
     const offline = unsorted.toSorted()
     const alive = offline.find((name) => answering.includes(name))
     if (alive !== undefined) throw new Refused('node-still-answers', { node: alive })

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { qdeviceOf } from '../../src/cluster/ha/quorum.ts'
+import { parseQdevice } from '../../src/cluster/ha/quorum.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
 
@@ -76,7 +76,7 @@ export default defineCommand({
       return [name, String(nodeid), status ? knownState : nodeStates.unknown, String(votes), namedLinks.join(', ')]
     })
 
-    const qdevice = qdeviceOf(device, members.length)
+    const qdevice = parseQdevice(device, members.length)
     if (qdevice) {
       const state = qdevice.isConnected ? nodeStates.online : nodeStates.offline
       rows.push(['QDevice', '', state, String(qdevice.votes), ''])

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
-import { cronOf } from '../../src/core/cron.ts'
+import { parseSchedule } from '../../src/core/cron.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
@@ -182,7 +182,7 @@ export default defineCommand({
 function readTimes({ node, when, tz, noticeMs }: { node: string; when: string; tz: string; noticeMs: number }) {
   if (!isTimeZone(tz)) throw new Refused('no-zone', { given: tz, node, when })
 
-  const pattern = cronOf(when)
+  const pattern = parseSchedule(when)
   const next: number[] = []
   while (pattern !== undefined && next.length < 3) {
     const at = nextRunAfter({ pattern, tz }, next.at(-1) ?? Date.now() + noticeMs)

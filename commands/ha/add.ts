@@ -8,7 +8,7 @@ import {
   refuseFirst,
   refuseWithoutQuorum,
 } from '../../src/cluster/guests/ha-state.ts'
-import { type Affinities, allowedNodes, nodeAffinityOf, preferredNodes } from '../../src/cluster/ha/affinity.ts'
+import { type Affinities, allowedNodes, findNodeAffinity, preferredNodes } from '../../src/cluster/ha/affinity.ts'
 import { applyChanges, type HaChange, type ResourceSettings } from '../../src/cluster/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, type Group, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
@@ -246,7 +246,7 @@ function predictMove(
   const mayStay = !failback && targets.includes(guest.node)
   if (!hasBetterNode || mayStay) return undefined
 
-  return { target: preferred.join(', '), rule: nodeAffinityOf(affinities, sid)?.name }
+  return { target: preferred.join(', '), rule: findNodeAffinity(affinities, sid)?.name }
 }
 
 /** Finds risks that Proxmox does not mention: nodes that cannot reach a disk now, and storages without redundancy. */

@@ -2,18 +2,18 @@ import { z } from 'zod'
 import {
   guestsNamed,
   type HaSite,
-  numberOf,
   readHa,
   refuseWithoutQuorum,
   ruleName,
   sidOf,
+  vmidOfSid,
 } from '../../src/cluster/guests/ha-state.ts'
 import { nodesText, parseNodes } from '../../src/cluster/ha/affinity.ts'
 import {
   groupSettings,
   type HaChange,
   ruleSettings,
-  settingsOf,
+  toResourceSettings,
   withoutUnchanged,
 } from '../../src/cluster/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
@@ -196,9 +196,9 @@ function computeGroupChanges({ groups = [], managed }: HaSite, request: Affinity
 
   for (const sid of sids) {
     const resource = managed.find((candidate) => candidate.sid === sid)
-    if (!resource) throw new Refused('ha-not-managed', { rule, sid, guest: numberOf(sid) })
+    if (!resource) throw new Refused('ha-not-managed', { rule, sid, guest: vmidOfSid(sid) })
 
-    const settings = settingsOf(resource, false)
+    const settings = toResourceSettings(resource, false)
     changes.push({ what: 'resource', id: sid, was: settings, to: { ...settings, group: rule } })
   }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
-import { type HaChange, settingsOf } from '../../src/cluster/ha/changes.ts'
+import { type HaChange, toResourceSettings } from '../../src/cluster/ha/changes.ts'
 import { planChanges } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
 import { leaveRules } from '../../src/cluster/ha/rule-members.ts'
@@ -66,7 +66,7 @@ export default defineCommand({
 
     // The rules change first, because Proxmox accepts no rule with a guest that HA does not manage.
     const ruleChanges = leaveRules(site.rules ?? [], sid)
-    const settings = settingsOf(resource, site.rules !== undefined)
+    const settings = toResourceSettings(resource, site.rules !== undefined)
     const changes: HaChange[] = [...ruleChanges, { what: 'resource', id: sid, was: settings, to: null }]
 
     const groups = listGroups(site, await services.drafts.list(cluster))

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
-import { affinitiesOf, type NodeAffinity, nodesText } from '../../src/cluster/ha/affinity.ts'
+import { type NodeAffinity, nodesText, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { findConflicts } from '../../src/cluster/ha/conflicts.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
@@ -52,7 +52,7 @@ export default defineCommand({
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const { ha, labels, errors, say: shared } = services.words[asker.language]
     const [site, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
-    const affinities = affinitiesOf(site)
+    const affinities = toAffinities(site)
     const nodes = site.nodes.map(({ name }) => name)
     const managed = site.managed.map(({ sid }) => sid)
     const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty: site.groups !== undefined })

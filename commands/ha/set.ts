@@ -7,7 +7,7 @@ import {
   refuseWithoutQuorum,
 } from '../../src/cluster/guests/ha-state.ts'
 import { nodesText } from '../../src/cluster/ha/affinity.ts'
-import { type ResourceSettings, settingsOf, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
+import { type ResourceSettings, toResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
@@ -119,7 +119,7 @@ export default defineCommand({
     const rule = isNone(groupArgument) ? undefined : groupArgument
     const ruleChanges = changesGroup ? joinNodeAffinity(site, drafts, sid, rule) : []
 
-    const oldSettings = settingsOf(resource, hasRules)
+    const oldSettings = toResourceSettings(resource, hasRules)
     const newSettings = changeSettings(oldSettings, { ...args, group: hasRules ? undefined : groupArgument })
     if (hasRules && changesGroup) {
       const newGroup = groups.find((group) => group.name === rule)

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { haTone } from '../../src/cluster/guests/describe-guest.ts'
-import { disarmedState, type HaSite, numberOf, readHa } from '../../src/cluster/guests/ha-state.ts'
+import { disarmedState, type HaSite, readHa, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
-import { affinitiesOf, nodeAffinityOf } from '../../src/cluster/ha/affinity.ts'
+import { findNodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { secondsSinceManagerUpdate, silentAfterSeconds } from '../../src/cluster/ha/why/why-facts.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
@@ -166,7 +166,7 @@ async function readStatus(proxmox: ProxmoxPort, site: HaSite): Promise<HaStatus>
 }
 
 function listStartedVmids(haGuests: readonly HaEntry[]): number[] {
-  return haGuests.filter(({ state }) => state === 'started').map(({ sid = '' }) => numberOf(sid))
+  return haGuests.filter(({ state }) => state === 'started').map(({ sid = '' }) => vmidOfSid(sid))
 }
 
 function rateManager({ entries, managed }: HaSite, { isOffline }: { isOffline: boolean }): HaStatus['managerState'] {
@@ -255,17 +255,17 @@ function describeNode({ manager }: HaSite, { name, status }: HaSite['nodes'][num
 
 function tabulateGuests(status: HaStatus, texts: Texts): Table {
   const { ha, labels } = texts.words
-  const affinities = affinitiesOf(status.site)
+  const affinities = toAffinities(status.site)
 
   const rows = status.haGuests.map((entry) => {
     const { sid = '', node, requestState = '' } = entry
-    const name = status.site.guests.find(({ vmid }) => vmid === numberOf(sid))?.name
+    const name = status.site.guests.find(({ vmid }) => vmid === vmidOfSid(sid))?.name
     return [
       name ? `${name} (${sid})` : sid,
       node,
       describeGuestState(status, entry, texts),
       translateState(ha.wanted, requestState),
-      nodeAffinityOf(affinities, sid)?.name ?? '',
+      findNodeAffinity(affinities, sid)?.name ?? '',
     ]
   })
 
@@ -276,7 +276,7 @@ function tabulateGuests(status: HaStatus, texts: Texts): Table {
 
 function describeGuestState({ offlineNodes, liveStates }: HaStatus, entry: HaEntry, { words, say }: Texts): Cell {
   const { sid = '', node, state = '' } = entry
-  const vmid = numberOf(sid)
+  const vmid = vmidOfSid(sid)
 
   const unreachable: Cell = { text: say('unreachable', { node }), tone: 'unknown' }
   if (offlineNodes.includes(node) && nodeReportedStates.includes(state)) return unreachable

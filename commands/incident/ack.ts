@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
-import { acknowledgedAnswer, describeState, titleOf } from '../../src/features/incidents/cards/incident-card.ts'
-import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { acknowledgedAnswer, describeState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
+import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
 const hours = { '15m': 0.25, '1h': 1, '4h': 4, '8h': 8, '24h': 24 }
@@ -53,9 +53,9 @@ export default defineCommand({
   async plan(context) {
     const { args, channel, asker, say, services } = context
     const incident = await findIncidentToChange(context, args.incident)
-    const reader = readerOf(services.words, services.access, asker)
+    const reader = createReader(services.words, services.access, asker)
     return act({
-      title: say('title', { title: titleOf(incident, reader) }),
+      title: say('title', { title: incidentTitle(incident, reader) }),
       shows: [
         { name: reader.words.incidents.fields.state, value: describeState(incident, reader) },
         { name: say('for'), value: args.for },

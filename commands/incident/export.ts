@@ -4,8 +4,8 @@ import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { formatDuration, formatTime, plainMoments } from '../../src/core/time.ts'
-import { timesOf, titleOf } from '../../src/features/incidents/cards/incident-card.ts'
-import { entryText, type Reader, readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle, measureResponseTimes } from '../../src/features/incidents/cards/incident-card.ts'
+import { createReader, entryText, type Reader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 
@@ -43,7 +43,7 @@ export default defineCommand({
   async plan(context) {
     const { args, asker, say, services } = context
     const incident = await findIncident(context, args.incident)
-    const reader = readerOf(services.words, services.access, asker)
+    const reader = createReader(services.words, services.access, asker)
 
     const exported =
       args.format === 'json'
@@ -63,8 +63,8 @@ function asJson(incident: Incident, reader: Reader): string[] {
     ...about,
     affected,
     troubles: incident.problems,
-    title: plainMoments(titleOf(incident, reader)),
-    ...timesOf(incident),
+    title: plainMoments(incidentTitle(incident, reader)),
+    ...measureResponseTimes(incident),
   }
 
   // The summary loses its closing brace, so that the timeline becomes its last member.
@@ -78,11 +78,11 @@ function asJson(incident: Incident, reader: Reader): string[] {
 
 function asMarkdown(incident: Incident, reader: Reader): string[] {
   const { fields, severities, states, timeline } = reader.words.incidents
-  const { mtta, mttr } = timesOf(incident)
+  const { mtta, mttr } = measureResponseTimes(incident)
   const formatMoment = (at: string) => formatTime(Date.parse(at), reader, 'second')
 
   const lines = [
-    `# ${incident.id}: ${escapeMarkdown(titleOf(incident, reader))}`,
+    `# ${incident.id}: ${escapeMarkdown(incidentTitle(incident, reader))}`,
     listItem(fields.cluster, incident.cluster),
     listItem(fields.severity, severities[incident.severity]),
     listItem(fields.state, states[incident.state]),

@@ -4,8 +4,8 @@ import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { commandButton, type Tone } from '../../src/core/message.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { moment } from '../../src/core/time.ts'
-import { describeState, stateOf, titleOf } from '../../src/features/incidents/cards/incident-card.ts'
-import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { describeState, incidentCardState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
+import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 
@@ -68,11 +68,11 @@ export default defineCommand({
     if (hidesResolved) card.actions = [commandButton('incident list all:true', say('showResolved'))]
     if (incidents.length === 0) return answer(args.all ? card : { ...card, text: say('none') })
 
-    const reader = readerOf(services.words, services.access, asker)
+    const reader = createReader(services.words, services.access, asker)
     const { fields } = reader.words.incidents
     const rows = incidents.map((incident): (string | Cell)[] => [
       { text: incident.id, short: shortId(incident, newest) },
-      { text: titleOf(incident, reader), tone: toneOf(incident) },
+      { text: incidentTitle(incident, reader), tone: toneOf(incident) },
       incident.cluster,
       moment(Date.parse(incident.openedAt), asker),
       describeState(incident, reader),
@@ -96,7 +96,7 @@ function shortId({ id }: Incident, searched: readonly Incident[]): string {
 }
 
 function toneOf(incident: Incident): Tone {
-  const state = stateOf(incident)
+  const state = incidentCardState(incident)
   if (state === 'ok') return 'good'
   if (state === 'stale') return 'unknown'
   return state === 'failed' ? 'bad' : 'warning'

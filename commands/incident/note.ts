@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
-import { titleOf } from '../../src/features/incidents/cards/incident-card.ts'
-import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
+import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
 /** Adds a note to the timeline of an incident, open or resolved. */
@@ -38,8 +38,8 @@ export default defineCommand({
   async plan(context) {
     const { args, channel, asker, say, services } = context
     const incident = await findIncidentToChange(context, args.incident)
-    const reader = readerOf(services.words, services.access, asker)
-    const title = say('title', { title: titleOf(incident, reader) })
+    const reader = createReader(services.words, services.access, asker)
+    const title = say('title', { title: incidentTitle(incident, reader) })
     return act({
       title,
       shows: [{ name: reader.words.incidents.note, value: args.text }],

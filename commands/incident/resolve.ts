@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
-import { describeState, titleOf } from '../../src/features/incidents/cards/incident-card.ts'
-import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { describeState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
+import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 import { isBroken } from '../../src/features/incidents/incidents.ts'
 
@@ -43,17 +43,17 @@ export default defineCommand({
   async plan(context) {
     const { args, channel, asker, say, services } = context
     const incident = await findIncidentToChange(context, args.incident)
-    const reader = readerOf(services.words, services.access, asker)
+    const reader = createReader(services.words, services.access, asker)
     const { fields, resolveBroken } = reader.words.incidents
 
     const plan: Parameters<typeof act>[0] = {
-      title: say('title', { title: titleOf(incident, reader) }),
+      title: say('title', { title: incidentTitle(incident, reader) }),
       shows: [{ name: fields.state, value: describeState(incident, reader) }],
       explain: explainButton('resolve', reader),
       async act(once) {
         const action = { kind: 'resolve', by: asker.identity, once, text: args.why } as const
         const changed = await changeIncident(incident.id, action, { target: channel }, asker, services)
-        return { title: titleOf(changed, reader), text: describeState(changed, reader), incident: changed.id }
+        return { title: incidentTitle(changed, reader), text: describeState(changed, reader), incident: changed.id }
       },
     }
 

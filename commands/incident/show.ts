@@ -5,7 +5,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { incidentCard } from '../../src/features/incidents/cards/incident-card.ts'
-import { entryText, readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { createReader, entryText } from '../../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 
 /** Shows an incident with its timeline. This card has no buttons and is not updated; the alert card is. */
@@ -38,7 +38,7 @@ export default defineCommand({
   async plan(context) {
     const { args, asker, services } = context
     const incident = await findIncident(context, args.incident)
-    const reader = readerOf(services.words, services.access, asker)
+    const reader = createReader(services.words, services.access, asker)
     const { actions: _, event: __, ...card } = incidentCard(incident, reader)
 
     const { time, event, omitted } = reader.words.incidents.timeline

@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
-import { acknowledgedAnswer, describeState, titleOf } from '../../src/features/incidents/cards/incident-card.ts'
-import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { acknowledgedAnswer, describeState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
+import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
 /** Replaces a colleague's acknowledgement with one's own. The timeline names both people. */
@@ -37,10 +37,10 @@ export default defineCommand({
   async plan(context) {
     const { args, channel, asker, say, services } = context
     const incident = await findIncidentToChange(context, args.incident)
-    const reader = readerOf(services.words, services.access, asker)
+    const reader = createReader(services.words, services.access, asker)
     const { fields, pressButton, takeOver } = reader.words.incidents
     return act({
-      title: say('title', { title: titleOf(incident, reader) }),
+      title: say('title', { title: incidentTitle(incident, reader) }),
       shows: [{ name: fields.state, value: describeState(incident, reader) }],
       explain: { shell: [], clicks: [fill(pressButton, { label: takeOver })] },
       async act(once) {

@@ -6,7 +6,7 @@ import { Refused } from '../../src/core/errors.ts'
 import { findJob } from '../../src/core/job.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { optionalField, type State } from '../../src/core/message.ts'
-import { errorOf, withCommands } from '../../src/core/refusal.ts'
+import { toMessageError, withCommands } from '../../src/core/refusal.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
 import type { JobView } from '../../src/core/worker.ts'
 import { shownTaskId } from '../../src/proxmox/tasks/task-history.ts'
@@ -112,7 +112,11 @@ export default defineCommand({
 
     function describeError({ code, values, raw }: NonNullable<JobView['error']>) {
       const own = services.catalogue.worker(job.worker)?.text[asker.language].refusals
-      const error = errorOf(words, own, new Refused(code, values, { raw }), { job: job.id, command: '', line: '' })
+      const error = toMessageError(words, own, new Refused(code, values, { raw }), {
+        job: job.id,
+        command: '',
+        line: '',
+      })
       return withCommands(error, services.catalogue)
     }
   },

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { dataUrlOf, draw } from '../../src/features/charts/draw.ts'
+import { draw, toDataUrl } from '../../src/features/charts/draw.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
 import { criteria, findWinners, platforms, totalOf } from '../../src/features/course/platforms.ts'
 
@@ -102,7 +102,7 @@ export default defineCommand({
         state: 'info',
         text: say('method'),
         table: { columns, rows },
-        image: { alt, url: dataUrlOf(png) },
+        image: { alt, url: toDataUrl(png) },
       }
     })
   },

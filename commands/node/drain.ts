@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { type HaSite, haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { readMigrationFacts } from '../../src/cluster/guests/migration.ts'
-import type { SiteLook } from '../../src/cluster/guests/prediction.ts'
+import type { SiteFacts } from '../../src/cluster/guests/prediction.ts'
 import { planDrain, type Stay } from '../../src/cluster/ha/drain.ts'
-import { intakeOf } from '../../src/cluster/ha/receiving-nodes.ts'
+import { judgeIntake } from '../../src/cluster/ha/receiving-nodes.ts'
 import { failbackLine, findFailbacksToDisable } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { describeMove, describeStay, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { arg } from '../../src/core/args.ts'
@@ -157,8 +157,8 @@ function listTemplates({ guests }: HaSite, node: string): Stay[] {
 }
 
 /** Proxmox knows nothing of a drain, and an empty node is the best choice of its scheduler. */
-function mayGetGuestsBack({ ha, options = {} }: SiteLook, node: string): boolean {
+function mayGetGuestsBack({ ha, options = {} }: SiteFacts, node: string): boolean {
   const { scheduler = 'basic', rebalancesOnStart = false, rebalancesByLoad = false } = options
   const isRebalancing = rebalancesOnStart || (rebalancesByLoad && scheduler !== 'basic')
-  return isRebalancing && ha.managed.length > 0 && intakeOf(ha, node) === 'open'
+  return isRebalancing && ha.managed.length > 0 && judgeIntake(ha, node) === 'open'
 }

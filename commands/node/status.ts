@@ -2,11 +2,11 @@ import { z } from 'zod'
 import { guestStateCell } from '../../src/cluster/guests/describe-guest.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { describeQuorum } from '../../src/cluster/ha/prediction/outlook.ts'
-import { quorumOf } from '../../src/cluster/ha/quorum.ts'
+import { computeQuorum } from '../../src/cluster/ha/quorum.ts'
 import { readVoters } from '../../src/cluster/ha/voters.ts'
 import { describeNodeState, hasStatistics } from '../../src/cluster/nodes/describe-node.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
-import { asDetail, fieldOf, percentOf, usageCell } from '../../src/core/cards/marks.ts'
+import { asDetail, cellToField, percentOf, usageCell } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/guests/find.ts'
 import { fill, type Values } from '../../src/core/language.ts'
@@ -106,7 +106,9 @@ export default defineCommand({
       say('title', { node, state: describeNodeState({ ...listedNode, status }, drains, words) })
 
     const isInCluster = voters.members.length > 1
-    const quorumFields = isInCluster ? [{ name: say('quorum'), value: describeQuorum(quorumOf(voters), words) }] : []
+    const quorumFields = isInCluster
+      ? [{ name: say('quorum'), value: describeQuorum(computeQuorum(voters), words) }]
+      : []
 
     if (!host) {
       const needsPerson = isOffline && (await services.drills.listManualPowerNodes(cluster)).includes(node)
@@ -182,7 +184,7 @@ function describeLoad(node: Node, { labels, say }: Words): Field[] {
   const percent = percentOf(node.cpu, 1)
   return [
     { name: labels.cpu, value: `${percent} % (${node.cpus} CPU)`, percent },
-    fieldOf(labels.memory, usageCell(node.memory, node.maxMemory)),
+    cellToField(labels.memory, usageCell(node.memory, node.maxMemory)),
   ]
 }
 

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { numberOf } from '../../src/cluster/guests/ha-state.ts'
+import { vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import type { ClusterModel } from '../../src/cluster/ha/cluster-model.ts'
 import { type Drain, planDrain } from '../../src/cluster/ha/drain.ts'
 import { kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
@@ -193,7 +193,7 @@ function requireDrainable(
   }
   const underHa = stays.find(({ sid }) => managed.some((one) => one.sid === sid && one.wanted !== 'ignored'))
   if (underHa && (policy === 'migrate' || policy === 'failover')) {
-    throw new Refused('update-ha-policy', { name: underHa.name, guest: numberOf(underHa.sid), policy })
+    throw new Refused('update-ha-policy', { name: underHa.name, guest: vmidOfSid(underHa.sid), policy })
   }
 }
 

@@ -1,17 +1,17 @@
 import { z } from 'zod'
 import type { PlanDetails, WithWords } from '../../src/cluster/guests/guest-command.ts'
-import { type Lun, lookAtLun } from '../../src/cluster/storage/lun.ts'
+import { inspectLun, type Lun } from '../../src/cluster/storage/lun.ts'
 import { hasSameData, listDifferences } from '../../src/cluster/storage/storage-compare.ts'
 import { canHoldDisks, sharingOf } from '../../src/cluster/storage/storage-features.ts'
 import {
   addLine,
   dependentStorageArgs,
+  findSecretKind,
   forEachStorageArg,
   isStorageId,
   parseSettings,
   type StorageParams,
   type StorageType,
-  secretOf,
   storageParams,
   storageTypes,
 } from '../../src/cluster/storage/storage-params.ts'
@@ -257,14 +257,14 @@ export default defineCommand({
     const node = allowedNodes.find(({ status }) => status === 'online')?.name
     if (node === undefined) throw new Refused('no-node')
 
-    const lun = base === undefined ? undefined : await lookAtLun(proxmox, { base, vg: vg!, node, signal })
+    const lun = base === undefined ? undefined : await inspectLun(proxmox, { base, vg: vg!, node, signal })
     const wipesLun = lun?.holds === 'unproved'
     if (wipesLun && args.wipe !== true) {
       const line = `storage add ${id} type:lvm vg:${vg} base:${base}`
       throw new Refused('lun-not-proved', { base, size: formatSize(lun.size), line })
     }
 
-    const secret = secretOf(type, args)
+    const secret = findSecretKind(type, args)
     const job = storageAdd.job({ id, type, params, secret, lun, node })
 
     const paramFields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import {
   type Checksum,
-  contentOf,
+  detectContentType,
   downloadLine,
   nameIn,
   parseAddress,
@@ -154,7 +154,7 @@ export default defineCommand({
     const url = args.url.trim()
     const address = parseAddress(url)
     const name = address ? nameIn(address, args.name) : await requireTemplate(context, url, namedNode ?? onlineNode)
-    const content = address ? contentOf(name) : 'vztmpl'
+    const content = address ? detectContentType(name) : 'vztmpl'
     if (!content) throw new Refused('what-content', { name, url })
     const checksum = args.checksum === undefined ? undefined : requireChecksum(args.checksum, url)
 

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { readReach } from '../../src/cluster/storage/storage-reach.ts'
-import { describeRisk, risksOf } from '../../src/cluster/storage/storage-risks.ts'
+import { describeRisk, readStorageRisks } from '../../src/cluster/storage/storage-risks.ts'
 import { describeUsers, listByNode, readUsers } from '../../src/cluster/storage/storage-users.ts'
 import { arg } from '../../src/core/args.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
@@ -66,7 +66,7 @@ export default defineCommand({
     const [reach, { users, unread }, risks] = await Promise.all([
       readReach(proxmox, section, { nodes: site.nodes, words }),
       readUsers(proxmox, section, signal),
-      risksOf(proxmox, site, section, signal),
+      readStorageRisks(proxmox, site, section, signal),
     ])
 
     const warnings = section.disabled ? [say('offText', { storage })] : [...reach.warnings]

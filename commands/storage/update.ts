@@ -5,7 +5,7 @@ import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { type ChangedSettings, changedSettings } from '../../src/cluster/storage/storage-compare.ts'
 import { sharingOf } from '../../src/cluster/storage/storage-features.ts'
 import { parseSettings } from '../../src/cluster/storage/storage-params.ts'
-import { describeRisk, risksOf } from '../../src/cluster/storage/storage-risks.ts'
+import { describeRisk, readStorageRisks } from '../../src/cluster/storage/storage-risks.ts'
 import { refuseUsedStorage } from '../../src/cluster/storage/storage-users.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
@@ -124,7 +124,7 @@ export default defineCommand({
     if (mayRestrictHa) {
       const updated = { ...current, shared: changed.shared ?? current.shared }
       if (changed.nodes) updated.nodes = changed.nodes
-      for (const risk of await risksOf(proxmox, site, updated, signal)) {
+      for (const risk of await readStorageRisks(proxmox, site, updated, signal)) {
         if (risk.code === 'limited' || risk.code === 'local') warnings.push(describeRisk(risk, words))
       }
     }

@@ -10,10 +10,10 @@ import {
 import {
   createLine,
   defaultCpuType,
-  defaultsOf,
   driversUrl,
   isWindows11,
   type Preset,
+  presetDefaults,
   presets,
   type VmSpec,
   vmOptions,
@@ -267,7 +267,7 @@ export default defineCommand({
     if (image === undefined && cloudInitArg) throw new Refused('needs-image', { arg: cloudInitArg })
     if (image !== undefined && namesInstallation) throw new Refused('image-and-iso')
 
-    const defaults = defaultsOf[preset]
+    const defaults = presetDefaults[preset]
     const planned = await planNewGuest(context, 'qemu', {
       cores: args.cores ?? defaults.cores,
       memory: args.memory ?? defaults.memoryMiB * MiB,
@@ -350,7 +350,7 @@ function collectWarnings(
     warnings.push(say('noDrivers', { node, name, url: driversUrl, place: storageArg }))
   }
 
-  const minimum = defaultsOf['windows-11']
+  const minimum = presetDefaults['windows-11']
   const isBelowMinimum = cores < minimum.cores || memoryMiB < minimum.memoryMiB || diskGiB < minimum.diskGiB
   if (isWindows11(preset) && isBelowMinimum) {
     const memory = formatSize(minimum.memoryMiB * MiB)

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { toolOf } from '../../src/cluster/guests/guest.ts'
+import { guestCliName } from '../../src/cluster/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import {
   changesOneOrMany,
   runOnSelection,
@@ -58,7 +58,7 @@ export default defineCommand({
     const { args, proxmox, say, signal } = context
     const options = { snapshot: args.name }
     const plan = { values: options, warnings: [say('final')] }
-    const shell = (guest: Guest) => `${toolOf(guest)} delsnapshot ${guest.vmid} ${args.name}`
+    const shell = (guest: Guest) => `${guestCliName(guest)} delsnapshot ${guest.vmid} ${args.name}`
     const given = singleGuest(args)
     if (given === undefined) {
       return runOnSelection(context, await selectGuests(context), guestBulk, {
@@ -71,7 +71,7 @@ export default defineCommand({
     const facts = await readUnlockedGuest(context, given)
     const { guest } = facts
     findSnapshot(await proxmox.snapshots(guest, { signal }), args.name, guest.vmid)
-    return runOnGuest(context, facts, snapshotDelete.job({ ...idOf(guest), ...options }), {
+    return runOnGuest(context, facts, snapshotDelete.job({ ...toGuestId(guest), ...options }), {
       ...plan,
       shell: shell(guest),
     })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { expiryIn, lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import {
   changesOneOrMany,
   runOnSelection,
@@ -99,7 +99,7 @@ export default defineCommand({
     const currentExpiry = expiryIn(config.description) ?? Infinity
     const expiresEarlier = setsGuestExpiry && nowSeconds + lifetime < currentExpiry
 
-    return runOnGuest(context, facts, guestKeep.job({ ...idOf(guest), ...options }), {
+    return runOnGuest(context, facts, guestKeep.job({ ...toGuestId(guest), ...options }), {
       values,
       shows,
       warnings: expiresEarlier ? [say('shutsDown')] : [],

@@ -8,7 +8,7 @@ import {
 } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { type GuestFacts, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import {
   findObstacles,
@@ -265,7 +265,7 @@ export default defineCommand({
       warnings.push(say('tight', { node, free: formatSize(freeBytes), memory: formatSize(guest.maxMemory) }))
     warnings.push(...warnOfClosedNode(node, closed, services.words[asker.language]))
 
-    return runOnGuest(context, facts, guestMigrate.job({ ...idOf(guest), ...migration }), {
+    return runOnGuest(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {
       values: { node },
       shows: [
         { name: services.words[asker.language].labels.node, value: `${guest.node} → ${node}` },

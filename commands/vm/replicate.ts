@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
@@ -83,7 +83,7 @@ export default defineCommand({
     return runOnGuest(
       context,
       facts,
-      guestReplicate.job({ ...idOf(facts.guest), replication: oldest.id, mayEnable: args.enable }),
+      guestReplicate.job({ ...toGuestId(facts.guest), replication: oldest.id, mayEnable: args.enable }),
       {
         values: { target: oldest.target },
         shell: shellPrefix + shellLine`pvesr schedule-now ${oldest.id}`,

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
@@ -94,7 +94,7 @@ export default defineCommand({
     const stateAfterwards = start ? 'boots' : 'stays'
 
     const lost = say('since', { time: moment(takenAt * 1000, asker), age: formatDuration(nowSeconds - takenAt) })
-    return runOnGuest(context, facts, snapshotRollback.job({ ...idOf(guest), snapshot, start }), {
+    return runOnGuest(context, facts, snapshotRollback.job({ ...toGuestId(guest), snapshot, start }), {
       values: { snapshot },
       shows: [{ name: say('lost'), value: lost }, ...optionalField(say('settings'), revertedKeys.sort().join(', '))],
       warnings: [say(hasMemory ? 'resumes' : stateAfterwards)],

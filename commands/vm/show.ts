@@ -5,7 +5,7 @@ import type { Drive } from '../../src/cluster/guests/config/drives.ts'
 import type { Nic } from '../../src/cluster/guests/config/nics.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { nameOsType } from '../../src/cluster/guests/create/os-types.ts'
-import { guestStateCell, haTone, loadOf } from '../../src/cluster/guests/describe-guest.ts'
+import { describeLoad, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { describeDrive } from '../../src/cluster/guests/disks/disks.ts'
 import { expiryIn } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/cluster/guests/guest.ts'
@@ -14,7 +14,7 @@ import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { arg, formatSize, MiB } from '../../src/core/args.ts'
-import { asDetail, fieldOf } from '../../src/core/cards/marks.ts'
+import { asDetail, cellToField } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { fill, type Values } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
@@ -22,7 +22,7 @@ import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
-import { dataUrlOf, draw } from '../../src/features/charts/draw.ts'
+import { draw, toDataUrl } from '../../src/features/charts/draw.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 
@@ -153,10 +153,10 @@ export default defineCommand({
     const { guest, state } = stored
     const current = { ...stored, config: withoutPending(stored.config, details.pending) }
     const fields = [...describeState(context, current, details), ...describeConfig(context, current).map(asDetail)]
-    if (state.status === 'running') fields.push(...describeLoad(guest, say, words))
+    if (state.status === 'running') fields.push(...loadFields(guest, say, words))
 
     const card: Answer = { title: buildTitle(context, stored), fields }
-    if (details.chart) card.image = { alt: say('picture', { guest: guestTitle(guest) }), url: dataUrlOf(details.chart) }
+    if (details.chart) card.image = { alt: say('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
     card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, words))
     return answer(card)
   },
@@ -248,7 +248,7 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
   const expiresAt = expiryIn(config.description)
 
   const fields = [
-    fieldOf(words.labels.status, { ...status, text: statusText }),
+    cellToField(words.labels.status, { ...status, text: statusText }),
     asDetail({ name: words.labels.node, value: guest.node }),
     describeHa(facts, say),
     ...optionalField(say('lock'), config.lock),
@@ -302,8 +302,8 @@ function describeHa({ guest, state }: GuestFacts, say: Say): Field {
 }
 
 /** From the cluster's list. The guest's own status call measures CPU since the previous call, and first answers 0. */
-function describeLoad(guest: Guest, say: Say, words: Words): Field[] {
-  const load = loadOf(guest)
+function loadFields(guest: Guest, say: Say, words: Words): Field[] {
+  const load = describeLoad(guest)
   if (load === 'unknown') {
     return ['cpuUsage', 'memoryUsage'].map((key) => ({ name: say(key), value: words.say.unknown }))
   }
@@ -311,7 +311,7 @@ function describeLoad(guest: Guest, say: Say, words: Words): Field[] {
   const percent = load.cpuPercent
   return [
     { name: say('cpuUsage'), value: fill(words.labels.cpuLoad, { percent, cores: guest.cpus }), percent },
-    fieldOf(say('memoryUsage'), load.memory),
+    cellToField(say('memoryUsage'), load.memory),
   ]
 }
 

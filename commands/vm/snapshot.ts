@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
-import { type GuestFacts, toolOf } from '../../src/cluster/guests/guest.ts'
+import { type GuestFacts, guestCliName } from '../../src/cluster/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest, type WithWords } from '../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import {
   changesOneOrMany,
   runOnSelection,
@@ -100,7 +100,7 @@ export default defineCommand({
     ]
     const shell = (guest: Guest) => {
       const memoryOption = args.memory && guest.kind === 'qemu' ? ' --vmstate 1' : ''
-      return `${toolOf(guest)} snapshot ${guest.vmid} ${snapshot}${memoryOption}`
+      return `${guestCliName(guest)} snapshot ${guest.vmid} ${snapshot}${memoryOption}`
     }
 
     const typedGuest = singleGuest(args)
@@ -120,7 +120,7 @@ export default defineCommand({
     const { guest, config, state } = facts
     const withMemory = args.memory && guest.kind === 'qemu' && state.status !== 'stopped'
     const storages = [...new Set(parseConfig(config).disks.map(({ storage }) => storage))].join(', ')
-    return runOnGuest(context, facts, snapshotCreate.job({ ...idOf(guest), ...options, withMemory }), {
+    return runOnGuest(context, facts, snapshotCreate.job({ ...toGuestId(guest), ...options, withMemory }), {
       values,
       shows: [
         ...optionalField(words.labels.storage, storages && say('able', { storages })),

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
@@ -66,7 +66,7 @@ export default defineCommand({
     if (state.haManaged) throw new Refused('template-under-ha', { vmid })
     if ((await proxmox.snapshots(guest, { signal })).length > 0) throw new Refused('has-snapshots', { vmid })
 
-    return runOnGuest(context, facts, guestTemplate.job(idOf(guest)), {
+    return runOnGuest(context, facts, guestTemplate.job(toGuestId(guest)), {
       warnings: [say('final')],
       shell: `${tool} template ${vmid}`,
     })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import { changesGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { findLockTask } from '../../src/cluster/guests/lock-task.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -86,7 +86,7 @@ export default defineCommand({
     if (task) throw new Refused('lock-in-use', { type: task.type, node: task.node, vmid })
     if (guest.kind === 'lxc') throw new Refused('container-lock', { vmid, node })
 
-    return runOnGuest(context, facts, guestUnset.job({ ...idOf(guest), key: 'lock', digest }), {
+    return runOnGuest(context, facts, guestUnset.job({ ...toGuestId(guest), key: 'lock', digest }), {
       warnings: [say('unfinished', { lock })],
       shell: `qm unlock ${vmid}`,
     })

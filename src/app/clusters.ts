@@ -12,16 +12,16 @@ import { withQuorumCheck } from '../proxmox/quorum-check.ts'
 import type { Runtime } from './runtime.ts'
 
 /** Addresses, token and trusted certificate of a cluster. @throws Error if this process has none of its tokens */
-export function optionsOf(cluster: Config['clusters'][number], token: 'read' | 'act'): ProxmoxOptions {
+export function clientOptions(cluster: Config['clusters'][number], token: 'read' | 'act'): ProxmoxOptions {
   const { read, act } = cluster.tokens
   const wanted = token === 'act' ? act : read
   const available = wanted ?? read ?? act
   if (!available) throw new Error(`cluster ${cluster.name} has no token`)
 
-  return { cluster: cluster.name, endpoints: cluster.endpoints, auth: { token: available }, tls: trustOf(cluster) }
+  return { cluster: cluster.name, endpoints: cluster.endpoints, auth: { token: available }, tls: readTlsTrust(cluster) }
 }
 
-export function trustOf({ tls }: Pick<Config['clusters'][number], 'tls'>): TlsTrust {
+export function readTlsTrust({ tls }: Pick<Config['clusters'][number], 'tls'>): TlsTrust {
   const trust: TlsTrust = {}
   if (tls.fingerprints) trust.fingerprints = tls.fingerprints
   if (tls.ca) trust.ca = readFileSync(tls.ca, 'utf8')
@@ -36,7 +36,7 @@ const openClients = <P extends Proxmox>(
   create: (options: ProxmoxOptions) => P,
 ) =>
   createClusters(
-    config.clusters.map((cluster) => create({ ...optionsOf(cluster, token), nodes: nodes.get(cluster.name) })),
+    config.clusters.map((cluster) => create({ ...clientOptions(cluster, token), nodes: nodes.get(cluster.name) })),
   )
 
 /**
@@ -96,7 +96,7 @@ export const openWriters = (settings: Settings) => openClients(settings, 'act', 
 export function openNodes({ clusters }: Config, dataDir: string): ReadonlyMap<string, KnownNodes> {
   return new Map(
     clusters.map((cluster) => {
-      const settings = JSON.stringify([cluster.endpoints, trustOf(cluster)])
+      const settings = JSON.stringify([cluster.endpoints, readTlsTrust(cluster)])
       const trust = createHash('sha256').update(settings).digest('base64url')
       return [cluster.name, new KnownNodes(new KnownNodesFile(join(dataDir, 'nodes', `${cluster.name}.json`), trust))]
     }),

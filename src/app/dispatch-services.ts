@@ -14,7 +14,7 @@ import { RedisHealthStore } from '../features/health/health-store.ts'
 import { incidentClicks } from '../features/incidents/cards/incident-clicks.ts'
 import { resumeUpdateClicks } from '../features/updates/resume-clicks.ts'
 import { explainLine } from '../proxmox/explain.ts'
-import { channelsOf, type Readers } from './bot/channels.ts'
+import { describeChannels, type Readers } from './bot/channels.ts'
 import { openInstalls } from './bot/install.ts'
 import { ownTokens } from './bot/own-tokens.ts'
 import { openDrills } from './drills.ts'
@@ -59,7 +59,7 @@ export function dispatchServices(parts: {
     isSimulated: parts.environment.labControl !== undefined,
     cardClicks: [drillClicks, incidentClicks, resumeUpdateClicks(runtime.runs)],
     hosts: config.hosts.map(({ name, endpoint }) => ({ name, endpoint })),
-    channels: channelsOf(config),
+    channels: describeChannels(config),
     preferences: parts.preferences,
     jobs,
     enqueue: jobs.enqueue,

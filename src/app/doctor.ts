@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises'
 import { accessSync, constants, existsSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { dirname } from 'node:path'
-import { lookAtRights, type TokenLook } from '../cluster/access/rights.ts'
+import { readTokenRights, type TokenLook } from '../cluster/access/rights.ts'
 import { type Config, type Env, type Environment, lookAtKey } from '../config.ts'
 import type { Catalogue } from '../core/catalogue.ts'
 import type { ProxmoxAccessPort } from '../core/ports.ts'
@@ -21,8 +21,8 @@ import { lookAtCertificate } from '../proxmox/http/certificate.ts'
 import { endpointOrigin } from '../proxmox/http/endpoints.ts'
 import type { KnownNodes } from '../proxmox/known-nodes.ts'
 import type { Proxmox, ProxmoxWriter } from '../proxmox/port.ts'
-import { channelsOf } from './bot/channels.ts'
-import { optionsOf, trustOf } from './clusters.ts'
+import { describeChannels } from './bot/channels.ts'
+import { clientOptions, readTlsTrust } from './clusters.ts'
 import { explainer } from './explain-error.ts'
 import { accountsOf } from './oncall.ts'
 import type { Runtime } from './runtime.ts'
@@ -92,7 +92,7 @@ export function watchCluster(
   const clients: Client[] = []
   const open = (token: 'read' | 'act', reach: Pick<ProxmoxOptions, 'endpoints' | 'nodes'>): Client | undefined => {
     if (!cluster.tokens[token]) return undefined
-    const client = createProxmox({ ...optionsOf(cluster, token), ...reach, connectTimeoutMs, readTimeoutMs })
+    const client = createProxmox({ ...clientOptions(cluster, token), ...reach, connectTimeoutMs, readTimeoutMs })
     clients.push(client)
     return client
   }
@@ -104,12 +104,12 @@ export function watchCluster(
     name,
     endpoints,
     isPinned: (tls.fingerprints?.length ?? 0) > 0,
-    certificate: (endpoint) => lookAtCertificate(endpointOrigin(endpoint), trustOf(cluster), connectTimeoutMs),
+    certificate: (endpoint) => lookAtCertificate(endpointOrigin(endpoint), readTlsTrust(cluster), connectTimeoutMs),
     read: ownClients.read,
     at: (endpoint) => clientsByEndpoint.get(endpoint),
     async rights(kind, signal) {
       const client = kind === 'access' ? undefined : ownClients[kind]
-      if (client) return lookAtRights(client, codeOf, signal)
+      if (client) return readTokenRights(client, codeOf, signal)
       if (kind === 'read' || !board) return 'none'
       return (await board.read<TokenLook>(name, kind).catch(() => undefined)) ?? 'nobody'
     },
@@ -137,7 +137,7 @@ function findClustersWithoutChannel(config: Config): string[] {
   const { slack, discord, web } = config.chat
   const connections: Record<string, unknown> = { slack: slack?.botToken, discord: discord?.token, web }
   const isConnected = (target: string): boolean => Boolean(connections[target.split(':')[0]!])
-  const { posts } = channelsOf(config)
+  const { posts } = describeChannels(config)
   return config.clusters.map(({ name }) => name).filter((name) => !posts(name).some(isConnected))
 }
 
@@ -205,9 +205,9 @@ export function reportRights(parts: {
     const { name } = cluster
     const codeOf = (error: unknown) => explain(error, name)?.code
     if (await knowsRootPasswords(cluster)) await board.post(name, 'root', true)
-    await board.post(name, 'act', await lookAtRights(writers.get(name), codeOf))
+    await board.post(name, 'act', await readTokenRights(writers.get(name), codeOf))
     const forAccess = access.get(name)
-    if (forAccess) await board.post(name, 'access', await lookAtRights(forAccess, codeOf))
+    if (forAccess) await board.post(name, 'access', await readTokenRights(forAccess, codeOf))
   }
 
   // No report waits for another, so that a slow cluster does not delay those of the others.

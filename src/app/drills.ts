@@ -1,7 +1,7 @@
 import { WakeAddresses } from '../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../core/cards/outbox.ts'
-import { wholeJobOf } from '../core/worker.ts'
-import { dataUrlOf, draw } from '../features/charts/draw.ts'
+import { wholeJobId } from '../core/worker.ts'
+import { draw, toDataUrl } from '../features/charts/draw.ts'
 import { listManualPowerNodes, openDevices } from '../features/drills/devices.ts'
 import type { DrillServices } from '../features/drills/drills.ts'
 import { restoreWhileRedisFails } from '../features/drills/job/dead-man-switch.ts'
@@ -10,7 +10,7 @@ import { openProbes } from '../features/drills/probes.ts'
 import { ReportStore } from '../features/drills/report/report-store.ts'
 import { ScheduleStore } from '../features/drills/schedules/schedule-store.ts'
 import { eventCard } from '../features/incidents/cards/incident-card.ts'
-import { readerOf } from '../features/incidents/cards/incident-lines.ts'
+import { createReader } from '../features/incidents/cards/incident-lines.ts'
 import type { ClusterSnapshot } from '../features/watch/snapshot.ts'
 import { openIncidents } from './incidents.ts'
 import { type Runtime, words } from './runtime.ts'
@@ -42,7 +42,7 @@ export function openDrills(
   const wakeAddresses = new WakeAddresses(queueRedis, runtime.prefix)
 
   const requireJobRecord = async (drill: string) => {
-    const record = await runs.record(wholeJobOf(drill))
+    const record = await runs.record(wholeJobId(drill))
     if (!record) throw new Error(`${drill} is not a job of this installation`)
     return record
   }
@@ -103,7 +103,7 @@ export function openDrills(
       return snapshot && { ...snapshot, ageMs }
     },
     restoreWithoutRedis(about, restore) {
-      const job = wholeJobOf(about.drill)
+      const job = wholeJobId(about.drill)
       const hasEnded = async () => {
         if (!(await runs.record(job))) return 'lost'
         return (await runs.view(job)).endedAt !== undefined
@@ -112,7 +112,7 @@ export function openDrills(
     },
     async draw(picture) {
       try {
-        return dataUrlOf(await draw(picture))
+        return toDataUrl(await draw(picture))
       } catch (error) {
         log.warn({ error: (error as Error).message }, 'the picture of a drill')
         return undefined
@@ -122,7 +122,7 @@ export function openDrills(
     async postEvent({ kind, node, drill, at }) {
       const { cluster, card, target, thread = card, language } = await requireJobRecord(drill)
       const event = { kind, cluster, key: kind, severity: 'info' as const, at: new Date(at * 1000).toISOString(), node }
-      const reader = readerOf(words, runtime.access, { language, tz })
+      const reader = createReader(words, runtime.access, { language, tz })
       const message = { ...eventCard(event, reader), job: drill, thread }
       const key = `${card}.${drill}.${kind}`
       await outbox.put({ key, target, thread, language, message, order: CardStage.final })
@@ -139,7 +139,7 @@ export function openDrills(
     async incidentsOf(cluster, drill) {
       const all = await incidents.list({ cluster, most: 50 })
       return all
-        .filter(({ timeline }) => timeline.some(({ event }) => event?.beyond?.job === wholeJobOf(drill)))
+        .filter(({ timeline }) => timeline.some(({ event }) => event?.beyond?.job === wholeJobId(drill)))
         .map(({ id, learntAt, firstAckAt }) => {
           if (!firstAckAt) return { incident: id }
           const waitedSeconds = Math.round((Date.parse(firstAckAt) - Date.parse(learntAt)) / 1000)

@@ -1,5 +1,5 @@
 import type { Language } from '../core/language.ts'
-import { type Reader, readerOf } from '../features/incidents/cards/incident-lines.ts'
+import { createReader, type Reader } from '../features/incidents/cards/incident-lines.ts'
 import type { Post } from '../features/incidents/cards/post-incident.ts'
 import { IncidentService } from '../features/incidents/incident-service.ts'
 import { IncidentStore } from '../features/incidents/incident-store.ts'
@@ -25,15 +25,15 @@ export function openIncidents(runtime: Runtime, lab: boolean) {
 /** Lists the channels of a cluster, each with its language. If none is configured, only the lab posts, to its own chat. */
 function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean }): Post[] {
   const { channels, oncall } = runtime.config
-  const createReader = (language: Language = 'en'): Reader =>
-    readerOf(words, runtime.access, { language, tz: oncall.tz })
+  const readerIn = (language: Language = 'en'): Reader =>
+    createReader(words, runtime.access, { language, tz: oncall.tz })
 
   if (channels.length === 0 && lab) {
     const labChat: Post = {
       target: 'web:general',
       // Posts are kept for the life of a process, and the person in the lab can change their language.
       get reader(): Reader {
-        return createReader(runtime.labLanguage?.read())
+        return readerIn(runtime.labLanguage?.read())
       },
     }
     return [labChat]
@@ -41,5 +41,5 @@ function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean })
 
   return channels
     .filter((channel) => (channel.cluster ?? cluster) === cluster)
-    .flatMap(({ post, language }) => post.map((target) => ({ target, reader: createReader(language) })))
+    .flatMap(({ post, language }) => post.map((target) => ({ target, reader: readerIn(language) })))
 }

@@ -3,7 +3,7 @@ import type { Config } from '../config.ts'
 import { repeat } from '../core/repeat.ts'
 import type { Identity } from '../core/roles.ts'
 import { RedisPreferences } from '../engine/messaging/preferences.ts'
-import { readerOf } from '../features/incidents/cards/incident-lines.ts'
+import { createReader } from '../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../features/incidents/incidents.ts'
 import { Heartbeat, sendHeartbeat } from '../features/incidents/oncall/heartbeat.ts'
 import { OncallNotifier } from '../features/incidents/oncall/oncall-notifier.ts'
@@ -73,7 +73,7 @@ function createReaderLookup({ config, access, queueRedis, prefix }: Runtime) {
   return async (person: string, account: Identity) => {
     const configured = config.people.find(({ name }) => name === person)
     const language = (await preferences.language(account)) ?? configured?.language ?? 'en'
-    return readerOf(words, access, { language, tz: configured?.tz ?? config.oncall.tz })
+    return createReader(words, access, { language, tz: configured?.tz ?? config.oncall.tz })
   }
 }
 
@@ -95,7 +95,7 @@ function openPager(runtime: Runtime, incidents: Incidents, oncall: OncallStore):
     incidents,
     context: () => readOncallContext(oncall),
     send: pagerClient({ url: pager.url, key: pager.key }),
-    reader: readerOf(words, runtime.access, { language: 'en', tz }),
+    reader: createReader(words, runtime.access, { language: 'en', tz }),
   })
 }
 

@@ -26,7 +26,7 @@ import type { Proxmox } from '../proxmox/port.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
 import { type Audit, openAudit, reportBadSignatures } from './audit.ts'
-import { postsOf } from './cluster-channels.ts'
+import { listClusterChannels } from './cluster-channels.ts'
 import { openNodes } from './clusters.ts'
 import type { LabLanguage } from './lab-language.ts'
 import { readableLogLine } from './log-lines.ts'
@@ -182,7 +182,7 @@ export function createRuntime(
   const team = new Team(config, { read: () => teamReader.read(), update: (change) => teamWriter.update(change) })
   const access = new Access(config.roles, config.people, options.membership, {
     team,
-    channelsOf: (cluster) => postsOf(config, cluster),
+    channelsOf: (cluster) => listClusterChannels(config, cluster),
     hasListedChannels: config.channels.length > 0,
   })
   const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })

@@ -18,7 +18,7 @@ export const openEventLog = (
 ): EventLog<WatchState> => new EventLog<WatchState>({ redis: queueRedis, subscriber, prefix, cluster, seal })
 
 /** The watcher of one cluster. Every worker has one, and one of them polls at a time. */
-export function watcherOf(parts: {
+export function createWatcher(parts: {
   cluster: string
   log: EventLog<WatchState>
   proxmox: ConstructorParameters<typeof ClusterPoller>[0]['proxmox']
@@ -58,7 +58,7 @@ export function watcherOf(parts: {
 /** Starts a watcher for each cluster. */
 export function startWatchers(runtime: Runtime, config: Config, clusters: Clusters) {
   const watchers = config.clusters.map(({ name, pollMs }) =>
-    watcherOf({
+    createWatcher({
       cluster: name,
       log: openEventLog(runtime, name),
       proxmox: clusters.get(name),

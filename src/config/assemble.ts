@@ -1,5 +1,5 @@
 import { classSizes, type FileContents } from './schema.ts'
-import { type ProcessRole, useOf } from './secret-places.ts'
+import { findSecretUse, type ProcessRole } from './secret-places.ts'
 
 interface Source {
   /** Absolute path of the configuration file; absent if none was read. */
@@ -48,7 +48,7 @@ function normalize(
 
 function normalizeCluster(cluster: Section<'clusters'>[number], role: ProcessRole) {
   const { name, endpoints, token, tokens, tls = {}, root, poll } = cluster
-  const mayAct = useOf(role, ['clusters', name, 'tokens', 'act']) !== 'never'
+  const mayAct = findSecretUse(role, ['clusters', name, 'tokens', 'act']) !== 'never'
   // Managing access needs a token of its own, so `token` is not used for it.
   const both = { read: token, act: mayAct ? token : undefined, access: undefined }
   return { name, endpoints, tokens: tokens ?? both, tls, root, pollMs: poll }

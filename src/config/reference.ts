@@ -5,7 +5,7 @@ import { eventKinds } from '../core/cluster-events.ts'
 import { type Path, pathText } from './faults.ts'
 import { expectations } from './kinds.ts'
 import { fileSchema } from './schema.ts'
-import { useOf } from './secret-places.ts'
+import { findSecretUse } from './secret-places.ts'
 
 interface Setting {
   path: Path
@@ -69,7 +69,7 @@ export function exampleOf(section: string): string {
 
 function tableRow({ path, expects, presence }: Setting): string {
   const readers = (['bot', 'worker', 'root-worker'] as const).filter((role) =>
-    [path, path.slice(0, -1)].some((place) => useOf(role, place) === 'needs'),
+    [path, path.slice(0, -1)].some((place) => findSecretUse(role, place) === 'needs'),
   )
   return `| \`${pathText(path).replaceAll('[0]', '[]')}\` | ${expects} | ${presence} | ${readers.join(', ')} |`
 }

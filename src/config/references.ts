@@ -3,7 +3,7 @@ import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { closestMatches } from '../core/parsing/closest-matches.ts'
 import type { Finding, Path, Problem } from './faults.ts'
-import { type ProcessRole, useOf } from './secret-places.ts'
+import { findSecretUse, type ProcessRole } from './secret-places.ts'
 import { describeFileProblem, hasUndecodedBytes, readTextFile, unreadable } from './text-file.ts'
 
 export type Env = Readonly<Record<string, string | undefined>>
@@ -29,7 +29,7 @@ export function fillReferences(data: unknown, options: Options): { data: unknown
 }
 
 function fill(value: unknown, path: Path, options: Options, findings: Finding[]): unknown {
-  const use = useOf(options.role, path)
+  const use = findSecretUse(options.role, path)
   // The key of a power webhook stays without its value, so that the bot plans with the same device as the workers.
   if (use === 'never') return path[0] === 'power' ? undefined : dropped
 

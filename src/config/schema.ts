@@ -34,7 +34,7 @@ import {
   url,
 } from './network-kinds.ts'
 import { handoff, identity, language, name, quietHours, somebody, target, timeZone } from './people-kinds.ts'
-import { type ProcessRole, useOf } from './secret-places.ts'
+import { findSecretUse, type ProcessRole } from './secret-places.ts'
 
 const clusterName = matching(
   /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/,
@@ -146,7 +146,7 @@ export const classSizes = { usual: 30, largest: 60 }
 export function fileSchema(role: ProcessRole, folder: string) {
   // A secret is required only in the process that uses it.
   const secretFor = <T extends z.ZodType>(kind: T, ...place: string[]) =>
-    useOf(role, place) === 'needs' ? kind : kind.optional()
+    findSecretUse(role, place) === 'needs' ? kind : kind.optional()
 
   const reachesClusters = role !== 'lab' && role !== 'tool'
   const tls = map({

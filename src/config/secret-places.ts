@@ -45,7 +45,7 @@ export const secretPlace = (path: Path): string | undefined =>
   places.find(({ parts }) => isAtOrBelow(parts, path))?.name
 
 /** How `role` uses the value at `path`; `open` if that is no secret. */
-export function useOf(role: ProcessRole, path: Path): Use | 'never' | 'open' {
+export function findSecretUse(role: ProcessRole, path: Path): Use | 'never' | 'open' {
   const place = places.find(({ parts }) => parts.length === path.length && isAtOrBelow(parts, path))
   return place ? (usesByPlace[place.name]?.[role] ?? 'never') : 'open'
 }

@@ -24,7 +24,7 @@ const quarterly = new Set(['quarter', 'quarterly', 'trimestre', 'trimestral'])
  * Reads a schedule as a cron pattern. It may be written in plain words of either language (`every month first tuesday 10:00`,
  * `cada lunes 10:00`) or as the five fields of cron. Anything else gives no pattern, because nothing is guessed.
  */
-export function cronOf(text: string): string | undefined {
+export function parseSchedule(text: string): string | undefined {
   const plain = normalizeTimes(text)
 
   const fields = plain.split(/\s+/)

@@ -11,7 +11,7 @@ import { type Action, type ActionId, offerCode, type Target } from './message.ts
 import { originalCard } from './orders/approvals.ts'
 import { decide } from './orders/decisions.ts'
 import { executeOrder } from './orders/execute.ts'
-import { cardOf, localeOf, localeOfLine, readOrder, tryReadLine } from './orders/read-order.ts'
+import { answerCardKey, readLocale, readLocaleForLine, readOrder, tryReadLine } from './orders/read-order.ts'
 import { redact } from './redact.ts'
 import { refusalMessage } from './refusal.ts'
 import { detectLanguage } from './resolver/interpret.ts'
@@ -47,9 +47,9 @@ export class Dispatch {
   /** Takes a typed line. A line that is delivered twice is done once. */
   async say(typed: TypedLine): Promise<void> {
     const services = this.#services
-    const locale = await localeOfLine(typed, services)
+    const locale = await readLocaleForLine(typed, services)
     const { identity, target, thread, text: line } = typed
-    const card = cardOf(typed, services)
+    const card = answerCardKey(typed, services)
     const attempt = { identity, target, thread, card, line, locale }
 
     try {
@@ -107,14 +107,14 @@ export class Dispatch {
 
   /** Takes a click on a card. Of several clicks the first counts; the others get a card that says who was faster. */
   async click(clicked: Click): Promise<void> {
-    const locale = await localeOf(clicked, this.#services)
+    const locale = await readLocale(clicked, this.#services)
     const { identity, target, card: thread, action } = clicked
     const card = `r-${this.#services.hash(clicked.event)}`
     const attempt: Attempt = { identity, target, thread, card, line: action, action, locale }
 
     try {
       const click = await this.#findClick(clicked, locale)
-      const answerKey = cardOf(clicked, this.#services)
+      const answerKey = answerCardKey(clicked, this.#services)
 
       // The button of an offer is removed by its click, which may be delivered again.
       if (!click && (await this.#services.outbox.find(answerKey))) return
@@ -128,7 +128,7 @@ export class Dispatch {
       else await this.#services.once(about, click.take)
     } catch (thrown) {
       // The command of a button may have a card already, which says that the cluster is being read.
-      const progressCard = await this.#services.outbox.find(cardOf(clicked, this.#services))
+      const progressCard = await this.#services.outbox.find(answerCardKey(clicked, this.#services))
       await this.#answerError(
         thrown,
         progressCard ? { ...attempt, card: progressCard.key, thread: progressCard.thread } : attempt,

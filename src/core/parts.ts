@@ -1,5 +1,5 @@
 import { fill } from './language.ts'
-import { type JobRequest, partOf, type Results, type Worker, type WorkerWords } from './worker.ts'
+import { type JobRequest, partJobId, type Results, type Worker, type WorkerWords } from './worker.ts'
 
 type Ended = Parameters<NonNullable<Worker['leftovers']>>[0]
 
@@ -10,7 +10,7 @@ export async function leftOfParts(parts: readonly JobRequest[], { job, results, 
     if (Object.keys(own).length === 0) return []
     const words: WorkerWords['words'] = worker.text[job.language].words
     const say: Ended['say'] = (key, values) => fill(words?.[key] ?? `{${key}}`, values)
-    const id = partOf(job.id, i + 1)
+    const id = partJobId(job.id, i + 1)
     return (await worker.leftovers?.({ ...rest, payload, job: { ...job, id }, say, results: own })) ?? []
   })
   return (await Promise.all(left)).flat()

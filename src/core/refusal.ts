@@ -5,7 +5,7 @@ import { Refused, type Unavailable } from './errors.ts'
 import { fill, type Language, spoken, type Values } from './language.ts'
 import { type Action, commandButton, type Message, type MessageError } from './message.ts'
 import { findLinesInProse } from './parsing/lines-in-prose.ts'
-import { assignArguments, convert, missing, tokenize } from './parsing/parse.ts'
+import { assignArguments, convertArguments, listMissingArguments, tokenize } from './parsing/parse.ts'
 import type { Words } from './ports.ts'
 import { fillHint } from './shell.ts'
 import { spellKey, spellOption } from './spanish/spanish-arguments.ts'
@@ -56,7 +56,7 @@ function addReadableValues(words: Words, values: Values): Values {
 }
 
 /** The `error` of a message, in the reader's language, with Proxmox's own message. */
-export function errorOf(
+export function toMessageError(
   words: Words,
   ownWords: OwnWords,
   error: Refused | Unavailable,
@@ -98,7 +98,7 @@ export function refusalMessage(
   return {
     title: context.title,
     state: error instanceof Refused ? 'refused' : 'failed',
-    error: errorOf(words, ownWords, error, context),
+    error: toMessageError(words, ownWords, error, context),
   }
 }
 
@@ -148,9 +148,9 @@ export function isComplete(line: string, catalogue: Catalogue): boolean {
 
     const { command } = found.entry
     const given = assignArguments(found.rest, command)
-    const opensForm = found.rest.length === 0 || missing(given, command).length > 0
-    // `convert` refuses a value that its argument does not take.
-    if (!opensForm) convert(given, command)
+    const opensForm = found.rest.length === 0 || listMissingArguments(given, command).length > 0
+    // `convertArguments` refuses a value that its argument does not take.
+    if (!opensForm) convertArguments(given, command)
     return true
   } catch (error) {
     if (error instanceof Refused) return false

@@ -219,10 +219,10 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
 }
 
 /** The job that a part belongs to; of a whole job its own id. */
-export const wholeJobOf = (id: string): string => id.replace(/\.\d{3}$/, '')
+export const wholeJobId = (id: string): string => id.replace(/\.\d{3}$/, '')
 
 /** The id of a part of a job. No part's id begins with another's, since both mark what they make on the cluster. */
-export const partOf = (job: string, n: number): string => `${job}.${String(n).padStart(3, '0')}`
+export const partJobId = (job: string, n: number): string => `${job}.${String(n).padStart(3, '0')}`
 
 /** What the steps of a job have stored so far, by name (`choose`, and `choose#2` for a second round). */
 export type Results = Readonly<Record<string, unknown>>

@@ -1,7 +1,7 @@
 import { Refused } from '../core/errors.ts'
 import type { Language } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
-import { errorOf } from '../core/refusal.ts'
+import { toMessageError } from '../core/refusal.ts'
 import { explainLine } from './explain.ts'
 import { knownErrors } from './known-errors.ts'
 
@@ -21,7 +21,7 @@ const heads = {
 /** The known errors of Proxmox as a page of Markdown. */
 export function errorReference(language: Language, words: Words): string {
   const rows = knownErrors.map(([, code, example]) => {
-    const { says, hint } = errorOf(words, undefined, new Refused(code, explainLine(example)?.values))
+    const { says, hint } = toMessageError(words, undefined, new Refused(code, explainLine(example)?.values))
     return `| \`${example}\` | ${says} | ${hint} |`.replace(/\{(\w+)\}/g, (_, name: string) => name.toUpperCase())
   })
   return `${[heads[language], '|---|---|---|', ...rows].join('\n')}\n`

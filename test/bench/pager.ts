@@ -8,7 +8,7 @@ import { Access } from '../../src/core/roles.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { CardStore } from '../../src/engine/messaging/outbox.ts'
 import { applyEvents } from '../../src/features/incidents/apply-events.ts'
-import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { IncidentService } from '../../src/features/incidents/incident-service.ts'
 import { IncidentStore } from '../../src/features/incidents/incident-store.ts'
 import { OncallNotifier } from '../../src/features/incidents/oncall/oncall-notifier.ts'
@@ -68,7 +68,7 @@ async function story(testRedis: TestRedis, url: string, accepted: ReadonlyMap<st
     incidents,
     context: async () => ({ now: now(), plan, swaps: [], windows: [] }),
     send: pagerClient({ url, key: new Secret('key') }),
-    reader: readerOf(words, new Access([], [], { groupsOf: async () => [] }), { language: 'en', tz: 'UTC' }),
+    reader: createReader(words, new Access([], [], { groupsOf: async () => [] }), { language: 'en', tz: 'UTC' }),
   })
   const nobody = () => {
     throw new Error('nobody is called')

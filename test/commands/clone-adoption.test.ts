@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { markOf } from '../../src/cluster/guests/create/create-guest.ts'
+import { jobMarker } from '../../src/cluster/guests/create/create-guest.ts'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
 import { CommandHarness } from './fixtures/harness.ts'
@@ -16,7 +16,7 @@ afterAll(() => harness.close())
 const source = { node: 'pve1', kind: 'qemu' as const, vmid: 9000 }
 
 const clone = (newid: number, job: string) =>
-  harness.proxmox.cloneGuest(source, { newid, name: job, full: true, description: markOf(job) })
+  harness.proxmox.cloneGuest(source, { newid, name: job, full: true, description: jobMarker(job) })
 
 class Stopped extends Error {}
 

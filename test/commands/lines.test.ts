@@ -40,7 +40,7 @@ const leavesChat = new RegExp(
 )
 /** Names of what only `--explain` shows. */
 const explains =
-  /shell|click|^(?:explain|nextVmid|packet|resourceCommand|(?:add|create|download|failback|move|restore)Line)$/i
+  /shell|click|^(?:explain|nextVmid|packet|write(?:Resource|Group|Rule)Command|(?:add|create|download|failback|move|restore)Line)$/i
 
 /** Next steps that cannot be a command, by the reason: `NAME` of a text, `PATH NAME`, or `PATH` for all its texts. */
 const outsideOfChat: Record<string, string[]> = {
@@ -83,7 +83,7 @@ const outsideOfChat: Record<string, string[]> = {
   'no API for the maintenance mode': ['maintenanceIs'],
   'no API sets up or removes a QDevice': ['commands/quorum.ts two', 'commands/quorum.ts even', 'leave-qdevice'],
   'no API adds a corosync link or shows the votes that corosync expects now': ['second-link', 'unclear', 'lostUnclear'],
-  'no API installs Proxmox or its updates': ['mediumCommand', 'join-version', 'join-version-line'],
+  'no API installs Proxmox or its updates': ['src/app/bot/install.ts parts', 'join-version', 'join-version-line'],
   'no API joins with a second factor': ['root-second-factor'],
   'no API resets the cluster files of a host': ['join-in-cluster', 'join-in-cluster-found', 'join-half-done'],
   'no API for files, ZFS imports or the LUN of a volume group': [
@@ -93,7 +93,7 @@ const outsideOfChat: Record<string, string[]> = {
     'vg-elsewhere',
     'lun-of-another',
   ],
-  'no API shows a RAID below a storage': ['commands/storage/add.ts lvm', 'commands/storage/add.ts zfspool'],
+  'no API shows a RAID below a storage': ['findRedundancyCheck'],
   'no API tests a connection from a node': ['realm-silent', 'join-unreachable'],
   'the call goes to a node that is offline': ['leave-ceph', 'network-not-back'],
   'the token does not reach a host before it joins': [
@@ -153,7 +153,7 @@ const outsideOfChat: Record<string, string[]> = {
     'src/app/wizard/',
     'src/engine/store/redis-process.ts',
   ],
-  'the access token has no Sys.Modify, which creating a role needs': ['newRoleLine'],
+  'the access token has no Sys.Modify, which creating a role needs': ['addRoleLine'],
 }
 
 test('no next step leads to a shell or the web interface, unless it is listed with its reason', () => {

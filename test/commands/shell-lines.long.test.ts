@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { lineOf } from '../../src/chat/discord/line.ts'
+import { formatLine } from '../../src/chat/discord/line.ts'
 import { describeArg, findArg } from '../../src/core/args.ts'
 import { readLine } from '../../src/core/orders/read-order.ts'
 import { assignArguments } from '../../src/core/parsing/parse.ts'
@@ -37,7 +37,7 @@ test.each(changing)('a shell reads the lines of $path with every typed value who
       if (lookedUp.includes(describeArg(schema).kind) || tried.has(`${name} ${base}`)) continue
       tried.add(`${name} ${base}`)
       for (const text of awkwardTexts.filter((one) => schema.safeParse(base + one).success)) {
-        const printed = await readShellLines(harness, lineOf(path, { ...values, [name]: base + text }))
+        const printed = await readShellLines(harness, formatLine(path, { ...values, [name]: base + text }))
         // Tags are sorted and joined with semicolons.
         const whole = name === 'tags' ? expect.stringMatching(/^a;.*zq/) : expect.stringContaining(text)
         for (const line of printed.filter((one) => one.split('   # ')[0]!.includes('zq')))

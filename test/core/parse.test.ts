@@ -4,7 +4,13 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { type Command, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { assignArguments, convert, longestLine, missing, tokenize } from '../../src/core/parsing/parse.ts'
+import {
+  assignArguments,
+  convertArguments,
+  listMissingArguments,
+  longestLine,
+  tokenize,
+} from '../../src/core/parsing/parse.ts'
 
 const words = { summary: 's', args: { guest: 'g', storage: 's', memory: 'm', disk: 'd', full: 'f', note: 'n' } }
 
@@ -153,7 +159,7 @@ describe('assignArguments', () => {
   test('everything that is wrong in a line is told at once', () => {
     const codes = (line: string) => {
       try {
-        convert(given(line), command)
+        convertArguments(given(line), command)
       } catch (error) {
         const { code, values, others } = error as Refused
         return [{ code, values }, ...others].map((one) => [one.code, one.values.arg ?? one.values.given])
@@ -199,7 +205,7 @@ describe('assignArguments', () => {
         refusal(() => {
           const sorted = given(pieces.join(' '))
           for (const key of Object.keys(sorted.values)) expect(Object.keys(command.args.shape)).toContain(key)
-          if (missing(sorted, command).length === 0) convert(sorted, command)
+          if (listMissingArguments(sorted, command).length === 0) convertArguments(sorted, command)
         })
       }),
     )
@@ -219,7 +225,7 @@ describe('assignArguments', () => {
 
 describe('convert', () => {
   test('gives values of their kinds, and the defaults', () => {
-    expect(convert(given('web1 disk:Storage:32G full:yes'), command)).toEqual({
+    expect(convertArguments(given('web1 disk:Storage:32G full:yes'), command)).toEqual({
       guest: 'web1',
       memory: 2 * 1024 ** 3,
       disk: { storage: 'Storage', bytes: 32 * 1024 ** 3 },
@@ -229,11 +235,11 @@ describe('convert', () => {
 
   test.each(['memory:lots', 'full:maybe', 'full:constructor', 'disk::1G', 'disk:x', 'note:under_score'])(
     '%s does not fit',
-    (pair) => expect(refusal(() => convert(given(`web1 ${pair}`), command))).toBe('bad-argument'),
+    (pair) => expect(refusal(() => convertArguments(given(`web1 ${pair}`), command))).toBe('bad-argument'),
   )
 
   test('tells which required arguments are missing', () => {
-    expect(missing(given('memory:4G'), command)).toEqual(['guest'])
-    expect(missing(given('web1'), command)).toEqual([])
+    expect(listMissingArguments(given('memory:4G'), command)).toEqual(['guest'])
+    expect(listMissingArguments(given('web1'), command)).toEqual([])
   })
 })

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { loadCatalogue, words } from '../../src/app/runtime.ts'
 import { Refused } from '../../src/core/errors.ts'
 import type { Message } from '../../src/core/message.ts'
-import { errorOf, withCommands } from '../../src/core/refusal.ts'
+import { toMessageError, withCommands } from '../../src/core/refusal.ts'
 import { spellMessage } from '../../src/core/spanish/spell-message.ts'
 
 const catalogue = await loadCatalogue()
@@ -52,7 +52,7 @@ describe('a card for a Spanish reader', () => {
 
     for (const refusals of [words.es.errors, ...new Set(ownRefusals)]) {
       for (const code of Object.keys(refusals)) {
-        const english = withCommands(errorOf(words.es, refusals, new Refused(code, values)), catalogue)
+        const english = withCommands(toMessageError(words.es, refusals, new Refused(code, values)), catalogue)
         const { hint, commands = [] } = spell({ error: english }).error!
         for (const line of commands) {
           expect(hint, code).toContain(line)
@@ -64,7 +64,7 @@ describe('a card for a Spanish reader', () => {
 
   test('a refusal names keys and options in Spanish', () => {
     const tell = (code: string, values: Record<string, string>) =>
-      errorOf(words.es, undefined, new Refused(code, values)).says
+      toMessageError(words.es, undefined, new Refused(code, values)).says
 
     expect(tell('unknown-argument-near', { command: 'x', given: 'memria', near: 'memory' })).toContain('decir memoria?')
     expect(tell('bad-argument', { arg: 'type', given: 'x', kind: 'choice', options: 'bridge, bond' })).toMatch(

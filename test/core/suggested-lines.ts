@@ -53,6 +53,12 @@ function textsIn(path: string, source: string): Text[] {
   new Visitor({
     FunctionDeclaration: (node) => enter(node, node.id),
     VariableDeclarator: (node) => enter(node, node.id),
+    // A text that is pushed to a list has the name of that list.
+    CallExpression(node) {
+      const { callee } = node
+      const isPush = callee.type === 'MemberExpression' && source.slice(callee.object.end, callee.end) === '.push'
+      if (isPush) enter(node, callee.object)
+    },
     Property({ key, value }) {
       enter(value, key)
       const name = key.type === 'Identifier' ? key.name : ''

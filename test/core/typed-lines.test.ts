@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
-import { cronOf } from '../../src/core/cron.ts'
+import { parseSchedule } from '../../src/core/cron.ts'
 import { readLine } from '../../src/core/orders/read-order.ts'
-import { assignArguments, convert } from '../../src/core/parsing/parse.ts'
+import { assignArguments, convertArguments } from '../../src/core/parsing/parse.ts'
 import { normalizeCalendarEvent } from '../../src/core/parsing/values/times.ts'
 import { catalogue } from '../commands/fixtures/harness.ts'
 
 function read(line: string) {
   const { entry, rest } = readLine(line, catalogue)
   const given = assignArguments(rest, entry.command)
-  return { path: entry.path, explain: given.explain, args: convert(given, entry.command) }
+  return { path: entry.path, explain: given.explain, args: convertArguments(given, entry.command) }
 }
 
 const forms = {
@@ -110,9 +110,9 @@ test.each([
 })
 
 test.each(['every monday 3:00 PM', 'cada lunes a las 15h'])('a drill %s runs at 15:00', (when) => {
-  expect(cronOf(when)).toBe('0 15 * * 1')
+  expect(parseSchedule(when)).toBe('0 15 * * 1')
 })
 
 test.each(['de lunes a viernes a las 8am', 'Mon-Fri 8:00'])('a drill %s runs on five days', (when) => {
-  expect(cronOf(when)).toBe('0 8 * * 1,2,3,4,5')
+  expect(parseSchedule(when)).toBe('0 8 * * 1,2,3,4,5')
 })

@@ -1,7 +1,7 @@
 /** What a real Proxmox answered about Ceph, given out again by a server to the real client. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Refused } from '../../src/core/errors.ts'
-import { errorOf } from '../../src/core/refusal.ts'
+import { toMessageError } from '../../src/core/refusal.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import type { Method } from '../../src/proxmox/errors.ts'
 import { explain, explainLine } from '../../src/proxmox/explain.ts'
@@ -111,7 +111,9 @@ test('every recorded refusal and failed task has its cause and a next step in bo
     const error = explanationOf(one)!
     expect(error.code, one.name).not.toMatch(/-refused$/)
     expect(en.errors, one.name).toHaveProperty(error.code)
-    const cards = [en, es].map((words) => errorOf(words, undefined, error, { command: 'ceph setup', storage: 'vms' }))
+    const cards = [en, es].map((words) =>
+      toMessageError(words, undefined, error, { command: 'ceph setup', storage: 'vms' }),
+    )
     expect(cards[0]!.says, one.name).not.toBe(cards[1]!.says)
     for (const { says, hint } of cards) {
       expect(hint, one.name).toBeTruthy()

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { watcherOf } from '../../src/app/watch.ts'
+import { createWatcher } from '../../src/app/watch.ts'
 import { parseRedisUrl } from '../../src/config.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { connect } from '../../src/engine/store/redis.ts'
@@ -89,7 +89,7 @@ test('a watcher that would look in ten minutes looks when Proxmox says that it f
   const { id, secret: token } = sim.readToken
   const auth = { token: { id, secret: new Secret(token) } }
   const proxmox = createProxmox({ cluster: 'main', endpoints: sim.endpoints, auth, tls: { ca: sim.ca } })
-  const watcher = watcherOf({
+  const watcher = createWatcher({
     cluster: 'main',
     log,
     proxmox,

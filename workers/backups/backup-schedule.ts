@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { backupNeeds } from '../../src/cluster/backups/backups.ts'
-import { markOf } from '../../src/cluster/guests/create/create-guest.ts'
+import { jobMarker } from '../../src/cluster/guests/create/create-guest.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { moment } from '../../src/core/time.ts'
@@ -26,7 +26,7 @@ export default defineWorker({
     },
   },
   async run({ payload, proxmox, job, step, change, words }) {
-    const comment = markOf(job.id)
+    const comment = jobMarker(job.id)
     const find = async () => (await proxmox.backupJobs()).find((one) => one.comment === comment)
     const id = await step('name', async () => {
       const numbers = (await proxmox.backupJobs()).map((one) => Number(/^quorum-(\d+)$/.exec(one.id)?.[1] ?? 0))

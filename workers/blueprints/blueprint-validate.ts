@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { cleanUpNoout } from '../../src/cluster/ceph/noout.ts'
 import type { Field } from '../../src/core/message.ts'
 import { leftOfParts } from '../../src/core/parts.ts'
-import { defineWorker, partOf } from '../../src/core/worker.ts'
+import { defineWorker, partJobId } from '../../src/core/worker.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
 import type { DrillReport } from '../../src/features/drills/report/report.ts'
 import drill from '../drills/drill.ts'
@@ -67,7 +67,7 @@ export default defineWorker({
       const field = fields[i]!
       await shows([{ ...field, value: say('running') }])
       await part({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill))
-      const id = partOf(job.id, i + 1)
+      const id = partJobId(job.id, i + 1)
       const findReport = async () => (await drills.list(job.cluster)).find((report) => report.id === id)
       const { passed, lines } = await step('drills', async () => compare(expected, await findReport(), id), i + 1)
       field.value = [say(passed ? 'passed' : 'failed'), ...lines].join('\n')

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { numberOf, titleOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { nodesText } from '../../src/cluster/ha/affinity.ts'
 import {
   areEqual,
@@ -10,7 +10,7 @@ import {
   type ResourceChange,
   type RuleChange,
   ruleSettings,
-  settingsOf,
+  toResourceSettings,
 } from '../../src/cluster/ha/changes.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -118,10 +118,10 @@ export default defineWorker({
       })
       if (!outcome) {
         const service = await readService(proxmox, sid).catch(() => undefined)
-        const warning = say('notYet', { state: service?.state ?? '?', guest: numberOf(sid) })
+        const warning = say('notYet', { state: service?.state ?? '?', guest: vmidOfSid(sid) })
         return { values: writtenValues, warnings: [warning] }
       }
-      if (outcome.state === 'error') throw new Refused('in-error', { name, guest: numberOf(sid) })
+      if (outcome.state === 'error') throw new Refused('in-error', { name, guest: vmidOfSid(sid) })
 
       return {
         values: { what: titleOfSid(sid, name), now: say(requestedState) },
@@ -173,7 +173,7 @@ async function readSection(
   if (what === 'resource') {
     const { haRules } = await proxmox.capabilities()
     const resource = (await proxmox.haResources()).find(({ sid }) => sid === id)
-    return { settings: resource ? settingsOf(resource, haRules) : null, digest: resource?.digest }
+    return { settings: resource ? toResourceSettings(resource, haRules) : null, digest: resource?.digest }
   }
 
   if (what === 'rule') {

@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { numberOf, titleOfSid } from '../../src/cluster/guests/ha-state.ts'
-import { placeOf } from '../../src/cluster/ha/place.ts'
+import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { readHaPlace } from '../../src/cluster/ha/place.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
-import { movesOf } from '../../src/features/incidents/separate-expected.ts'
+import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 
 /** HA reads requests in its rounds, every ten seconds; one that it drops leaves no trace. */
 const beginsWithinMs = 60_000
@@ -29,7 +29,7 @@ export default defineWorker({
     failsBack: z.boolean().optional(),
   }),
   needs: [reads.cluster, { path: '/', privileges: ['Sys.Console'] }],
-  locks: ({ sid }) => ['ha', `guest:${numberOf(sid)}`],
+  locks: ({ sid }) => ['ha', `guest:${vmidOfSid(sid)}`],
   text: {
     en: {
       steps: { ask: 'Send the request to HA', taken: 'Wait until HA begins', moved: 'Wait until it has ended' },
@@ -88,13 +88,13 @@ export default defineWorker({
   },
   async run({ payload, proxmox, job, change, step, until, shows, say, expectChanges }) {
     const { sid, name, how, from, target, along, failsBack } = payload
-    const guest = numberOf(sid)
+    const guest = vmidOfSid(sid)
     const values = { name, target, guest }
-    await expectChanges(movesOf([sid, ...along]), { forMs: endsWithinMs })
+    await expectChanges(expectMoves([sid, ...along]), { forMs: endsWithinMs })
     await change('ask', {
       call: `POST /cluster/ha/resources/${sid}/${how}`,
       id: sid,
-      isDone: async () => (await placeOf(proxmox, sid))?.heading === target,
+      isDone: async () => (await readHaPlace(proxmox, sid))?.heading === target,
       send: async () => {
         const { comigrated, blocking } = await proxmox.moveHaResource(sid, how, target)
         const named = blocking.map((one) => one.sid).join(', ')
@@ -104,20 +104,21 @@ export default defineWorker({
       showsWithinMs: beginsWithinMs,
     })
     await step('taken', async () => {
-      const begun = async () => ((await quietly(placeOf(proxmox, sid)))?.heading === target ? true : undefined)
+      const begun = async () => ((await quietly(readHaPlace(proxmox, sid)))?.heading === target ? true : undefined)
       if (await until(begun, { everyMs: 1000, withinMs: beginsWithinMs })) return true
       const raw = failureOf((await migrationsOf(proxmox, guest, job.ordered.at)).at(-1))
       throw new Refused('not-taken', values, { raw })
     })
     return step('moved', async () => {
       const findEnd = async () => {
-        const place = await quietly(placeOf(proxmox, sid))
+        const place = await quietly(readHaPlace(proxmox, sid))
         return place?.settled || place?.state === 'error' ? place : undefined
       }
       const waitForEnd = () => until(findEnd, { everyMs: 1000, withinMs: endsWithinMs })
       let end = await waitForEnd()
       if (end?.node === target && failsBack) {
-        const isLeaving = async () => ((await quietly(placeOf(proxmox, sid)))?.heading === target ? undefined : true)
+        const isLeaving = async () =>
+          (await quietly(readHaPlace(proxmox, sid)))?.heading === target ? undefined : true
         if (await until(isLeaving, { everyMs: 1000, withinMs: beginsWithinMs })) end = await waitForEnd()
       }
       if (!end) throw new Refused('still-moving', values)
@@ -136,7 +137,7 @@ export default defineWorker({
     })
   },
   async leftovers({ payload, proxmox, say }) {
-    const place = await placeOf(proxmox, payload.sid)
+    const place = await readHaPlace(proxmox, payload.sid)
     return place ? [say('left', { name: payload.name, node: place.node, state: place.state })] : []
   },
 })

@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { numberOf, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { marked } from '../../src/cluster/ha/drain.ts'
 import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { movedWithinMs, moveGuests, moveSchema } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
-import { movesOf } from '../../src/features/incidents/separate-expected.ts'
+import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 
 /**
  * Migrates all guests off a node, one by one. Where HA would migrate a guest back at once, failback is disabled first;
@@ -24,7 +24,7 @@ export default defineWorker({
     { path: '/', privileges: ['Sys.Console'] },
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
   ],
-  locks: ({ node, moves }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${numberOf(sid)}`)],
+  locks: ({ node, moves }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${vmidOfSid(sid)}`)],
   text: {
     en: {
       steps: {
@@ -70,7 +70,7 @@ export default defineWorker({
       const guests = [...earlier, ...moves.map(({ sid, name }) => ({ sid, name, seenAtSeconds }))]
       await drains.save(job.cluster, { node, drainedAtMs: before?.drainedAtMs ?? Date.now(), guests })
     })
-    await expectChanges(movesOf(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
+    await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
     for (const [i, place] of failbacks.entries()) {
       const disable = {
         call: `PUT /cluster/ha/${place.what}s/${place.id}`,

@@ -24,7 +24,7 @@ import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { isOnlyWayIn } from '../../src/features/drills/predict.ts'
-import { changesOf } from '../../src/features/incidents/separate-expected.ts'
+import { expectNodeLoss } from '../../src/features/incidents/separate-expected.ts'
 
 /** Guests have time to shut down, and with the policy `migrate` all of them migrate first. */
 const downWithinMs = 3600_000
@@ -241,7 +241,7 @@ async function predictImpact(
   const staysOff = action === 'shutdown'
   const recovering = impact.predictions.filter(({ outcome }) => outcome === 'moves')
   return {
-    changes: changesOf(impact, { staysOff, isOnlyWayIn: isOnlyWay }),
+    changes: expectNodeLoss(impact, { staysOff, isOnlyWayIn: isOnlyWay }),
     isOnlyWayIn: isOnlyWay,
     needsCephCheck: cephLoss.verdict !== 'no-ceph' && site.status.members.length > 1,
     stopsOsds: reducesCopies(cephLoss),

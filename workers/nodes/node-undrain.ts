@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { numberOf, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { unmarked } from '../../src/cluster/ha/drain.ts'
 import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { movedWithinMs, moveGuests, moveSchema } from '../../src/cluster/nodes/maintenance/move-guests.ts'
@@ -7,7 +7,7 @@ import { Refused } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
-import { movesOf } from '../../src/features/incidents/separate-expected.ts'
+import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 
 /** Reverses `node drain`: enables failback again, and migrates back the guests that HA does not bring back by itself. */
 export default defineWorker({
@@ -21,7 +21,7 @@ export default defineWorker({
     { path: '/', privileges: ['Sys.Console'] },
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
   ],
-  locks: ({ node, moves = [] }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${numberOf(sid)}`)],
+  locks: ({ node, moves = [] }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${vmidOfSid(sid)}`)],
   text: {
     en: {
       steps: {
@@ -71,7 +71,7 @@ export default defineWorker({
   async run(context) {
     const { proxmox, job, drains, change, step, say, expectChanges } = context
     const { node, failbacks, moves = [] } = context.payload
-    await expectChanges(movesOf(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
+    await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
     for (const [i, place] of failbacks.entries()) {
       const { what, id } = place
       const enable = {
@@ -97,7 +97,7 @@ export default defineWorker({
       const warnings = moves
         .filter(({ sid }) => !present.includes(sid))
         .map(({ name, sid }) =>
-          say('away', { name, sid, node, guest: numberOf(sid), why: failures.get(sid) ?? say('elsewhere') }),
+          say('away', { name, sid, node, guest: vmidOfSid(sid), why: failures.get(sid) ?? say('elsewhere') }),
         )
       return { values: { node }, fields: optionalField(say('returned'), returned.join(', ')), warnings }
     })

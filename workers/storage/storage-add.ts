@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
-import { lookAtLun } from '../../src/cluster/storage/lun.ts'
+import { inspectLun } from '../../src/cluster/storage/lun.ts'
 import { storageTypes } from '../../src/cluster/storage/storage-params.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { findMissingShare, refuseMissing } from '../../src/cluster/storage/storage-scans.ts'
@@ -114,7 +114,7 @@ interface PlannedVolumeGroup {
 
 /** Refuses a LUN that has changed since the job was planned, or that was not visible then and may contain data. */
 async function refuseChangedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node }: PlannedVolumeGroup): Promise<void> {
-  const current = await lookAtLun(proxmox, { base: lun.volid, vg, node })
+  const current = await inspectLun(proxmox, { base: lun.volid, vg, node })
   const values = { base: lun.volid, size: formatSize(current.size) }
 
   const wasVisible = lun.size !== undefined

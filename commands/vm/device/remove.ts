@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
@@ -49,7 +49,7 @@ export default defineCommand({
     const key = context.args.device
     if (!parseConfig(config).devices.some((device) => device.key === key))
       throw new Refused('unknown-device', { key, vmid: guest.vmid })
-    return runOnGuest(context, facts, guestUnset.job({ ...idOf(guest), key, digest: config.digest }), {
+    return runOnGuest(context, facts, guestUnset.job({ ...toGuestId(guest), key, digest: config.digest }), {
       values: { key },
       shows: [{ name: key, value: `${config[key]} → -` }],
       shell: `${tool} set ${guest.vmid} --delete ${key}`,

@@ -4,7 +4,7 @@ import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findUnusedDisk } from '../../../src/cluster/guests/disks/disks.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { readConfigs, withoutOfflineNodes } from '../../../src/cluster/storage/storage-users.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
@@ -90,11 +90,16 @@ export default defineCommand({
     }
     const warnings = [say('forGood')]
     if (configs.length < others.length) warnings.push(say('unread', { count: others.length - configs.length }))
-    return runOnGuest(context, facts, diskDelete.job({ ...idOf(guest), disk: key, volid, digest: config.digest }), {
-      values: { disk: key },
-      shows: [{ name: key, value: volid }],
-      warnings,
-      shell: `${tool} set ${vmid} --delete ${key}`,
-    })
+    return runOnGuest(
+      context,
+      facts,
+      diskDelete.job({ ...toGuestId(guest), disk: key, volid, digest: config.digest }),
+      {
+        values: { disk: key },
+        shows: [{ name: key, value: volid }],
+        warnings,
+        shell: `${tool} set ${vmid} --delete ${key}`,
+      },
+    )
   },
 })

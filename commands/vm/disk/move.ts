@@ -12,7 +12,7 @@ import {
   runOnGuest,
   type WithWords,
 } from '../../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { prefersQcow2 } from '../../../src/cluster/storage/storage-features.ts'
 import { arg, formatSize } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
@@ -134,18 +134,23 @@ export default defineCommand({
     const { warnings = [], risk } = await readFailoverRisk(context, facts, { key: disk, value: movedValue })
 
     const changesFormat = format !== undefined && format !== oldFormat
-    const command = kind === 'qemu' ? 'qm disk move' : 'pct move-volume'
-    return runOnGuest(context, facts, diskMove.job({ ...idOf(guest), disk, storage, format, digest: config.digest }), {
-      values: { disk, storage },
-      shows: [
-        { name: labels.storage, value: `${oldStorage} → ${storage}` },
-        { name: labels.size, value: formatSize(bytes) },
-        ...optionalField(say('format'), changesFormat && `${oldFormat} → ${format}`),
-      ],
-      shell: `${command} ${vmid} ${disk} ${storage} ${shellOptions({ delete: true, format })}`,
-      warnings,
-      risk,
-    })
+    const shellCommand = kind === 'qemu' ? 'qm disk move' : 'pct move-volume'
+    return runOnGuest(
+      context,
+      facts,
+      diskMove.job({ ...toGuestId(guest), disk, storage, format, digest: config.digest }),
+      {
+        values: { disk, storage },
+        shows: [
+          { name: labels.storage, value: `${oldStorage} → ${storage}` },
+          { name: labels.size, value: formatSize(bytes) },
+          ...optionalField(say('format'), changesFormat && `${oldFormat} → ${format}`),
+        ],
+        shell: `${shellCommand} ${vmid} ${disk} ${storage} ${shellOptions({ delete: true, format })}`,
+        warnings,
+        risk,
+      },
+    )
   },
 })
 

@@ -3,7 +3,7 @@ import { findStorage, refuseUnfitStorage } from '../../../src/cluster/guests/cre
 import { readDiskBytes } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findVolumeDrive } from '../../../src/cluster/guests/disks/disks.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
-import { idOf } from '../../../src/cluster/guests/guest-job.ts'
+import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { arg, formatSize, MiB } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
@@ -101,7 +101,7 @@ export default defineCommand({
     const onNode = findStorage(storages, guest.node, storage)
     if (onNode) refuseUnfitStorage(onNode, bytes - oldBytes, guest.kind)
 
-    return runOnGuest(context, facts, diskResize.job({ ...idOf(guest), disk, bytes, digest: config.digest }), {
+    return runOnGuest(context, facts, diskResize.job({ ...toGuestId(guest), disk, bytes, digest: config.digest }), {
       values: { disk },
       isCumulative: args.size.isRelative,
       shows: [{ name: disk, value: `${formatSize(oldBytes)} → ${formatSize(bytes)}` }],

@@ -1,7 +1,7 @@
 import type { LookOf } from '../../chat/cards.ts'
 import type { Config } from '../../config.ts'
 import { withCache } from '../../proxmox/cache.ts'
-import { postsOf } from '../cluster-channels.ts'
+import { listClusterChannels } from '../cluster-channels.ts'
 import type { openViews } from '../clusters.ts'
 import { words } from '../runtime.ts'
 
@@ -11,19 +11,19 @@ export type Readers = ReturnType<typeof openViews>
 const completion = { maxAgeMs: 3000, staleAfterMs: 800, now: Date.now }
 
 /** The configured clusters and languages of the channels. */
-export function channelsOf(config: Config) {
+export function describeChannels(config: Config) {
   const findChannel = (target: string) => config.channels.find(({ post }) => post.includes(target))
   return {
     clusterOf: (target: string) => findChannel(target)?.cluster,
     languageOf: (target: string) => findChannel(target)?.language,
-    posts: (cluster: string) => postsOf(config, cluster),
+    posts: (cluster: string) => listClusterChannels(config, cluster),
     taken: () => (config.channels.length === 0 ? undefined : config.channels.flatMap(({ post }) => post)),
   }
 }
 
 /** The language of a card, or else of its channel. Cards of the lab and of students are marked as simulated. */
 export function cardLookOf(config: Config, lab: boolean): LookOf {
-  const { languageOf } = channelsOf(config)
+  const { languageOf } = describeChannels(config)
   return (card) => {
     const language = card.language ?? languageOf(card.target) ?? 'en'
     const isSimulated = lab || card.student

@@ -1,6 +1,6 @@
 import { withTimeLimit } from '../../chat/time-limit.ts'
 import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum } from '../../chat/web/page/wire.ts'
-import { qdeviceOf, quorumOf } from '../../cluster/ha/quorum.ts'
+import { computeQuorum, parseQdevice } from '../../cluster/ha/quorum.ts'
 import { hasStatistics } from '../../cluster/nodes/describe-node.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import type { Guest, Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'
@@ -89,8 +89,8 @@ async function readQuorum(proxmox: Proxmox): Promise<PanelQuorum> {
   if (!voters) return { state }
 
   const [votes, device] = voters
-  const qdevice = qdeviceOf(device, members.length)
-  const { present, expected } = quorumOf({ quorate: cluster.quorate, members, votes, qdevice })
+  const qdevice = parseQdevice(device, members.length)
+  const { present, expected } = computeQuorum({ quorate: cluster.quorate, members, votes, qdevice })
   return { state, votes: { present, expected } }
 }
 

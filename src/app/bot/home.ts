@@ -10,20 +10,20 @@ import { Refused, Unavailable } from '../../core/errors.ts'
 import type { Click, DispatchServices } from '../../core/events.ts'
 import { fill, type Locale } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
-import { copiesOf } from '../../core/orders/approvals.ts'
+import { listCopies } from '../../core/orders/approvals.ts'
 import { knownClusters } from '../../core/orders/choose-cluster.ts'
 import { checkDecider } from '../../core/orders/deciders.ts'
 import type { Order, PendingOrder } from '../../core/orders/order.ts'
 import { planOrder } from '../../core/orders/planning.ts'
-import { localeOf, readOrder } from '../../core/orders/read-order.ts'
+import { readLocale, readOrder } from '../../core/orders/read-order.ts'
 import { requesterRights } from '../../core/orders/rights.ts'
 import { redact } from '../../core/redact.ts'
 import { refusalMessage } from '../../core/refusal.ts'
 import { holds, type Identity } from '../../core/roles.ts'
 import { moment } from '../../core/time.ts'
 import { scanKeys } from '../../engine/store/scan.ts'
-import { describeState, titleOf } from '../../features/incidents/cards/incident-card.ts'
-import { readerOf } from '../../features/incidents/cards/incident-lines.ts'
+import { describeState, incidentTitle } from '../../features/incidents/cards/incident-card.ts'
+import { createReader } from '../../features/incidents/cards/incident-lines.ts'
 import { cardKey } from '../../features/incidents/cards/post-incident.ts'
 import { withCache } from '../../proxmox/cache.ts'
 import type { Runtime } from '../runtime.ts'
@@ -81,7 +81,7 @@ export class HomeReader {
 
   read: ReadHome = async ({ identity, locales }) => {
     const services = this.#services
-    const locale = await localeOf({ identity, target: identity, locales }, services)
+    const locale = await readLocale({ identity, target: identity, locales }, services)
     const look = this.#lookOf({ target: identity, language: locale.language })
     const updated = moment(services.now(), locale)
 
@@ -142,7 +142,7 @@ export class HomeReader {
 
   async #readIncidents(clusters: HomeContent['clusters'], person: Person): Promise<HomeEntry[]> {
     const { incidents, words, access, channels } = this.#services
-    const reader = readerOf(words, access, person)
+    const reader = createReader(words, access, person)
     const entries: HomeEntry[] = []
 
     for (const { name: cluster } of clusters) {
@@ -154,7 +154,7 @@ export class HomeReader {
         const text = [cluster, describeState(incident, reader), moment(Date.parse(incident.openedAt), person)]
         const state = card?.message.state ?? 'warning'
         entries.push({
-          message: { title: titleOf(incident, reader), state, text: text.join(' · ') },
+          message: { title: incidentTitle(incident, reader), state, text: text.join(' · ') },
           posted: card?.posted,
         })
       }
@@ -195,7 +195,7 @@ export class HomeReader {
     const isReachable = ({ target, requester }: Order): boolean =>
       isInSlack(target) && (requester === identity || !isDirectMessage({ identity: requester, target }))
 
-    const shownOrders = action === 'approve' ? [order, ...copiesOf(pending, this.#services)] : [order]
+    const shownOrders = action === 'approve' ? [order, ...listCopies(pending, this.#services)] : [order]
     const inSlack = await findAsync(shownOrders.filter(isReachable), ({ target }) => mayDecideIn(target))
     if (!inSlack && !(await mayDecideIn(identity))) return undefined
 

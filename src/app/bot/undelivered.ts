@@ -6,7 +6,7 @@ import type { Identity } from '../../core/roles.ts'
 import type { Carrier } from '../../engine/messaging/delivery.ts'
 import { platformOf } from '../../engine/messaging/outbox.ts'
 import type { Runtime } from '../runtime.ts'
-import { channelsOf } from './channels.ts'
+import { describeChannels } from './channels.ts'
 
 const keyPrefix = 'undelivered-'
 
@@ -47,7 +47,7 @@ async function reportUndelivered(card: Card, reason: string, runtime: Runtime): 
   if (!isAlert || card.student) return
 
   const { config, access, outbox, seal, log } = runtime
-  const { taken, languageOf } = channelsOf(config)
+  const { taken, languageOf } = describeChannels(config)
   log.error({ target: card.target, reason }, 'an alert was not delivered')
 
   const values = { target: access.nameOf(card.target), title: card.message.title }

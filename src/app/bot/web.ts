@@ -21,7 +21,7 @@ import type { Registry } from '../classroom/registry.ts'
 import { withCourse, withJoining } from '../classroom/web-ports.ts'
 import { explainer } from '../explain-error.ts'
 import { type Runtime, words } from '../runtime.ts'
-import { channelsOf, type Readers, withCompletionCache } from './channels.ts'
+import { describeChannels, type Readers, withCompletionCache } from './channels.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
 
 /** Serves the web chat and delivers cards there. Undefined if it is not configured. */
@@ -89,7 +89,7 @@ function portsOf({
   // HTTP requests must fail at once while Redis does not answer, so they use `requestRedis`.
   const channels = new ChannelLog(requestRedis, subscriber, prefix, seal, runtime.now)
   const cards = new CardStore(requestRedis, prefix, seal)
-  const { clusterOf } = channelsOf(config)
+  const { clusterOf } = describeChannels(config)
   const overviews = new ClusterOverviews({ clusters: readers, access, clusterOf, now: Date.now })
   return {
     inbox,
@@ -165,7 +165,7 @@ function completer({
 }) {
   const preferences = new RedisPreferences(runtime.requestRedis, runtime.prefix, runtime.access)
   const cached = withCompletionCache(readers)
-  const channels = channelsOf(config)
+  const channels = describeChannels(config)
   return async (ask: { identity: string; channel: string; text: string; locales: string[] }) => {
     const cluster = channels.clusterOf(ask.channel) ?? (readers.names.length === 1 ? readers.names[0] : undefined)
     const place = { cluster, channel: ask.channel }

@@ -2,7 +2,7 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
 import type { Language, Values } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { cardOf, guessCommand, localeOf, localeOfLine } from '../../core/orders/read-order.ts'
+import { answerCardKey, guessCommand, readLocale, readLocaleForLine } from '../../core/orders/read-order.ts'
 import { type NoticeCode, refusal } from '../../features/course/classroom/notices.ts'
 
 /** The first word of the command that a line orders, in English. Empty if it orders none. */
@@ -15,8 +15,8 @@ export async function answerLine(
   services: DispatchServices,
   write: (language: Language) => Message,
 ): Promise<void> {
-  const { language } = await localeOfLine(said, services)
-  const card = { key: cardOf(said, services), target: said.target, onlyTo: said.identity, language }
+  const { language } = await readLocaleForLine(said, services)
+  const card = { key: answerCardKey(said, services), target: said.target, onlyTo: said.identity, language }
   await services.outbox.put({ ...card, message: write(language), order: CardStage.waiting })
 }
 
@@ -27,7 +27,7 @@ export async function refuse(
   values: Values = {},
 ): Promise<void> {
   if ('text' in event) return answerLine(event, services, (language) => refusal(code, language, values))
-  const { language } = await localeOf(event, services)
+  const { language } = await readLocale(event, services)
   const card = { key: `r-${services.hash(event.event)}`, target: event.target, onlyTo: event.identity, language }
   await services.outbox.put({ ...card, message: refusal(code, language, values), order: CardStage.waiting })
 }

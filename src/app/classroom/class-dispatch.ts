@@ -2,7 +2,7 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import { Dispatch } from '../../core/dispatch.ts'
 import { Unavailable } from '../../core/errors.ts'
 import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
-import { localeOf, localeOfLine } from '../../core/orders/read-order.ts'
+import { readLocale, readLocaleForLine } from '../../core/orders/read-order.ts'
 import { conversationOf, isCourseChannel, isInOwnConversation } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import { expandReply } from '../../features/course/student-replies.ts'
@@ -75,7 +75,7 @@ export class ClassDispatch {
   async #enroll(typed: TypedLine): Promise<Seat | 'class-full'> {
     const { identity } = typed
     const { access, outbox } = this.#services
-    const { language } = await localeOfLine(typed, this.#services)
+    const { language } = await readLocaleForLine(typed, this.#services)
     const name = access.nameOf(identity).replace(/^web:/, '')
     const seat = await this.#registry.enroll({ identity, name, chatLanguage: language })
 
@@ -99,7 +99,7 @@ export class ClassDispatch {
 
   async #runInLab(seat: Seat, event: TypedLine | Click, run: (dispatch: Dispatch) => Promise<void>): Promise<void> {
     const services = this.#services
-    const { language } = await localeOf(event, services)
+    const { language } = await readLocale(event, services)
     if (seat.queue.waitingCount >= maxWaitingEvents)
       return refuse(event, services, 'too-many-lines', { count: maxWaitingEvents })
 

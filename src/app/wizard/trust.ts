@@ -6,7 +6,7 @@ import type { TrustedNode } from '../../proxmox/http/login.ts'
 import type { TlsTrust } from '../../proxmox/http/tls.ts'
 import { withSetupClient } from '../../proxmox/setup-client.ts'
 import { UserError } from '../cli/user-error.ts'
-import { trustOf } from '../clusters.ts'
+import { readTlsTrust } from '../clusters.ts'
 import type { SetupContext } from './context.ts'
 import { readText } from './installation.ts'
 import { type ClusterNodes, connectTimeoutMs, type OnlineNode } from './nodes.ts'
@@ -81,7 +81,7 @@ const toHexDigits = (fingerprint: string): string => fingerprint.replace(/^.*=|[
 
 function readConfiguredTrust({ configured }: ClusterNodes): TlsTrust {
   if (!configured || (configured.tls.ca && !existsSync(configured.tls.ca))) return systemAuthorities
-  return trustOf(configured)
+  return readTlsTrust(configured)
 }
 
 async function readGivenAuthority(path: string, nodes: OnlineNode[], { say }: SetupContext): Promise<string> {

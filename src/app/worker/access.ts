@@ -1,6 +1,6 @@
 import { createProxmoxAccess } from '../../proxmox/client.ts'
 import type { AccessTokens, ProxmoxAccess } from '../../proxmox/port.ts'
-import { trustOf } from '../clusters.ts'
+import { readTlsTrust } from '../clusters.ts'
 import type { Runtime } from '../runtime.ts'
 
 /** Clients with the token that manages users and permissions. Only workers have it. */
@@ -11,7 +11,7 @@ export function openAccess(runtime: Pick<Runtime, 'config' | 'nodes'>): AccessTo
     if (!tokens.access) continue
     const auth = { token: tokens.access }
     const nodes = runtime.nodes.get(name)
-    opened.set(name, createProxmoxAccess({ cluster: name, endpoints, nodes, auth, tls: trustOf({ tls }) }))
+    opened.set(name, createProxmoxAccess({ cluster: name, endpoints, nodes, auth, tls: readTlsTrust({ tls }) }))
   }
   return {
     get: (cluster) => opened.get(cluster),

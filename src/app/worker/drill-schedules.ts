@@ -16,7 +16,7 @@ import { type DrillSchedule, isTooLate, type RunOutcome, skipped } from '../../f
 import { findOpenWindows, reasonsAgainst } from '../../features/drills/schedules/schedule-approval.ts'
 import { type ScheduleActions, ScheduleManager } from '../../features/drills/schedules/schedule-manager.ts'
 import type { ScheduleStore } from '../../features/drills/schedules/schedule-store.ts'
-import { readerOf } from '../../features/incidents/cards/incident-lines.ts'
+import { createReader } from '../../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../../features/incidents/incidents.ts'
 import { openViews } from '../clusters.ts'
 import { openHomes } from '../doctor.ts'
@@ -50,7 +50,7 @@ export function startScheduleManager(runtime: Runtime, parts: Parts): Pick<Sched
   const posting = postSchedules({
     outbox,
     posts,
-    readerOf: (schedule) => readerOf(words, access, schedule),
+    readerOf: (schedule) => createReader(words, access, schedule),
     makeId: (value) => seal.name(value),
     now,
   })

@@ -3,7 +3,7 @@ import { WakeAddresses } from '../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { listManualPowerNodes, openDevices } from '../../features/drills/devices.ts'
 import { eventCard } from '../../features/incidents/cards/incident-card.ts'
-import { readerOf } from '../../features/incidents/cards/incident-lines.ts'
+import { createReader } from '../../features/incidents/cards/incident-lines.ts'
 import { IncidentUpdater } from '../../features/incidents/incident-updater.ts'
 import { readCluster } from '../../features/incidents/read-cluster.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
@@ -37,7 +37,7 @@ export function startIncidentUpdaters(
       posts: posts(cluster),
       expectations: () => expectations.list(cluster),
       async showExpected({ job, shown: { card, ...place } }, event) {
-        const message = eventCard(event, readerOf(words, access, { ...place, tz: config.oncall.tz }))
+        const message = eventCard(event, createReader(words, access, { ...place, tz: config.oncall.tz }))
         const key = `${card}.${job}.${makeId(event.key)}`
         await outbox.put({ ...place, key, order: CardStage.final, message: { ...message, job, thread: place.thread } })
       },

@@ -4,7 +4,7 @@ import type { Secret } from '../../core/secret.ts'
 import { createProxmoxRoot, type ProxmoxOptions } from '../../proxmox/client.ts'
 import { lookAtCertificate } from '../../proxmox/http/certificate.ts'
 import type { Clusters, RootAccess, RootPlace } from '../../proxmox/port.ts'
-import { trustOf } from '../clusters.ts'
+import { readTlsTrust } from '../clusters.ts'
 import type { Runtime } from '../runtime.ts'
 
 const connectTimeoutMs = 3000
@@ -54,13 +54,13 @@ export function openRoot(
     const usesClusterPassword = host?.password === undefined && cluster?.root?.password !== undefined
     if (cluster && (!host || usesClusterPassword)) {
       const { name, endpoints } = cluster
-      const connection = { cluster: name, endpoints, nodes: nodes.get(name), tls: trustOf(cluster) }
+      const connection = { cluster: name, endpoints, nodes: nodes.get(name), tls: readTlsTrust(cluster) }
       // Without a stored password, a person has entered the one of this very node.
       return password(place) === undefined ? { ...connection, prefer: place.host } : connection
     }
 
     const { endpoint, tls } = requireHost(place.host)
-    const configured = trustOf(cluster?.endpoints.includes(endpoint) ? cluster : { tls })
+    const configured = readTlsTrust(cluster?.endpoints.includes(endpoint) ? cluster : { tls })
     const trust = { ...configured, readMemberFingerprints: () => readMemberFingerprints(place) }
     return { cluster: place.host, endpoints: [endpoint], tls: trust }
   }

@@ -1,6 +1,6 @@
 import { describeArg, findArg } from '../../core/args.ts'
 import type { Choice } from '../../core/cards/choices.ts'
-import { form } from '../../core/cards/form.ts'
+import { buildFormFields } from '../../core/cards/form.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
 import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
@@ -117,7 +117,12 @@ export function argumentHelp(ports: Options): ArgumentHelp {
       if (lacksCluster) return undefined
 
       const language = await ports.languageOf(question.identity, question.locales)
-      const fields = await form(found.entry.command, { ...question.values }, language, findVisibleCluster(found))
+      const fields = await buildFormFields(
+        found.entry.command,
+        { ...question.values },
+        language,
+        findVisibleCluster(found),
+      )
       return fields.filter(({ name }) => !(name in question.values))
     },
   }

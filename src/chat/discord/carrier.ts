@@ -19,7 +19,7 @@ import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts
 import { showMentions, withMentions } from './mentions.ts'
 import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
 import { PrivateReplies, type ReplyResult } from './private-replies.ts'
-import { filesOf, markOf, renderNotice, renderPush, renderShort } from './render.ts'
+import { filesOf, markerId, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
 import { cut, plain } from './texts.ts'
 
@@ -351,7 +351,7 @@ export class DiscordCarrier {
     }[]
 
     const afterId = BigInt(replaced ? parsePlace(replaced.posted).message : 0)
-    return messages.find(({ id, components }) => BigInt(id) > afterId && components?.[0]?.id === markOf(key))?.id
+    return messages.find(({ id, components }) => BigInt(id) > afterId && components?.[0]?.id === markerId(key))?.id
   }
 }
 

@@ -1,9 +1,9 @@
 /** Takes Discord's slash commands, and completes their options while people type. */
 import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'discord.js'
-import { missing } from '../../core/parsing/parse.ts'
+import { listMissingArguments } from '../../core/parsing/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { acknowledgeAndStore, askerOf, eventOf, isAnswered, lookUpMs, typedLineOf } from './interaction.ts'
-import { freeText, lineOf, pathOf } from './line.ts'
+import { formatLine, freeText, pathOf } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal } from './modal.ts'
 import { cut, plain } from './texts.ts'
@@ -49,11 +49,12 @@ export async function takeCommand(interaction: ChatInputCommandInteraction, port
   const values = readOptionValues(interaction)
 
   const entry = ports.catalogue.get(path)
-  const isIncomplete = entry !== undefined && !('more' in values) && missing({ values }, entry.command).length > 0
+  const isIncomplete =
+    entry !== undefined && !('more' in values) && listMissingArguments({ values }, entry.command).length > 0
   if (isIncomplete && (await openForm(interaction, ports, path, values)) === 'answered') return
 
   const event = eventOf(interaction)
-  const text = path === freeText.command ? (values[freeText.option] ?? 'help') : lineOf(path, values)
+  const text = path === freeText.command ? (values[freeText.option] ?? 'help') : formatLine(path, values)
   await acknowledgeAndStore(interaction, ports.cardOf.said(event), ports, () =>
     ports.inbox.said(typedLineOf(interaction, text)),
   )
@@ -66,7 +67,7 @@ async function openForm(
   path: string,
   values: Record<string, string>,
 ): Promise<'answered' | 'no-form'> {
-  const customId = lineForm + lineOf(path, values)
+  const customId = lineForm + formatLine(path, values)
   if (customId.length > maxCustomIdLength) return 'no-form'
 
   const lookup = argumentHelp.missingFields({ ...askerOf(interaction), path, values })

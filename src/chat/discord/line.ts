@@ -8,7 +8,7 @@ function quoted(value: string): string {
 }
 
 /** The line that one would type for a slash command: `/vm create name:web1`. The option `more` holds typed arguments. */
-export function lineOf(path: string, values: Readonly<Record<string, string>>): string {
+export function formatLine(path: string, values: Readonly<Record<string, string>>): string {
   const given = Object.entries(values).filter(([, value]) => value.trim() !== '')
   return [`/${path}`, ...given.map(([name, value]) => (name === 'more' ? value : `${name}:${quoted(value)}`))].join(' ')
 }
@@ -18,7 +18,7 @@ export const freeText = { command: 'pve', option: 'line' }
 
 /** Adds the values of a form to a line. */
 export const completedLine = (line: string, values: Readonly<Record<string, string>>): string =>
-  line + lineOf('', values).slice(1)
+  line + formatLine('', values).slice(1)
 
 /** The subcommands `/access realm add` and its siblings are also registered under their former names, such as `realm-add`. */
 export const formerSubcommand = (path: string): string | undefined =>

@@ -17,7 +17,7 @@ export interface Access {
   apiUrl?: string | undefined
 }
 
-export function restOf({ token, apiUrl }: Access): REST {
+export function createRest({ token, apiUrl }: Access): REST {
   const api = apiUrl === undefined ? {} : { api: apiUrl }
   return new REST({ ...api, retries: 0, timeout: 5000 }).setToken(token.reveal())
 }
@@ -27,14 +27,14 @@ export function restOf({ token, apiUrl }: Access): REST {
  * @throws DiscordAPIError with `status` 401 if Discord refuses the token
  */
 export async function inviteLink(access: Access): Promise<string> {
-  const { id } = (await restOf(access).get(Routes.currentApplication())) as { id: string }
+  const { id } = (await createRest(access).get(Routes.currentApplication())) as { id: string }
   const permissions = Object.values(usedPermissions).reduce((all, bit) => all | bit, 0n)
   return `https://discord.com/oauth2/authorize?client_id=${id}&scope=bot+applications.commands&permissions=${permissions}`
 }
 
 /** The servers that the bot is in, with its permissions there. */
 const readServers = async (access: Access) =>
-  (await restOf(access).get(Routes.userGuilds())) as { id: string; permissions: string }[]
+  (await createRest(access).get(Routes.userGuilds())) as { id: string; permissions: string }[]
 
 /** The ids of the servers that the bot is in. */
 export const joinedServers = async (access: Access): Promise<string[]> =>

@@ -76,7 +76,7 @@ export interface Rendered {
 }
 
 /** The id of the first component of a card's message, by which the message is found again. */
-export const markOf = (card: string): number =>
+export const markerId = (card: string): number =>
   (createHash('sha256').update(card).digest().readUInt32BE() & 0x3fff_ffff) | 0x4000_0000
 
 /** A card as Discord's components v2, within all limits. It notifies nobody. */
@@ -90,7 +90,7 @@ export function render(message: Message, card: string, { language, simulated }: 
   if (simulated !== undefined) components.push(textDisplay(footer(simulated)))
 
   return asMessage([
-    { type: ComponentType.Container, id: markOf(card), accent_color: colours[message.state], components },
+    { type: ComponentType.Container, id: markerId(card), accent_color: colours[message.state], components },
   ])
 }
 
@@ -111,7 +111,7 @@ export function renderShort(message: Message, card: string, to: string | undefin
   }
 
   if (simulated !== undefined) lines.push(footer(simulated))
-  return asMessage([{ ...textDisplay(lines.join('\n')), id: markOf(card) }])
+  return asMessage([{ ...textDisplay(lines.join('\n')), id: markerId(card) }])
 }
 
 /**
@@ -130,7 +130,7 @@ export function renderPush(message: Message, card: string, { simulated }: CardLo
     content: [`${iconOf(message)} ${escaped(plain(message.title), limits.title)}`, simulated]
       .filter(Boolean)
       .join(' · '),
-    components: [{ type: ComponentType.ActionRow, id: markOf(card), components: [placeholder] }],
+    components: [{ type: ComponentType.ActionRow, id: markerId(card), components: [placeholder] }],
     allowed_mentions: { parse: [] },
   }
 }
@@ -142,7 +142,7 @@ export const revealButton = 'reveal:'
 export function renderNotice(card: string, person: string, { language }: CardLook): Rendered {
   const label = say('show', [language])
   return asMessage([
-    { ...textDisplay(`<@${person}> ${stateIcons.waiting} ${say('noDirectMessage', [language])}`), id: markOf(card) },
+    { ...textDisplay(`<@${person}> ${stateIcons.waiting} ${say('noDirectMessage', [language])}`), id: markerId(card) },
     {
       type: ComponentType.ActionRow,
       components: [{ type: ComponentType.Button, style: ButtonStyle.Primary, custom_id: revealButton + card, label }],

@@ -1,6 +1,6 @@
 /** The requests with which `quorum setup` and `team add` find servers, channels and people in Discord. */
 import { type APIGuildMember, ChannelType, Routes } from 'discord.js'
-import { type Access, restOf } from './permissions.ts'
+import { type Access, createRest } from './permissions.ts'
 
 /** A server, channel or member, with the names that Discord shows for it. */
 interface Named {
@@ -9,12 +9,12 @@ interface Named {
 }
 
 export async function listServers(access: Access): Promise<Named[]> {
-  const servers = (await restOf(access).get(Routes.userGuilds())) as { id: string; name: string }[]
+  const servers = (await createRest(access).get(Routes.userGuilds())) as { id: string; name: string }[]
   return servers.map(({ id, name }) => ({ id, names: [name] }))
 }
 
 export async function listTextChannels(access: Access, serverId: string): Promise<Named[]> {
-  const channels = (await restOf(access).get(Routes.guildChannels(serverId))) as {
+  const channels = (await createRest(access).get(Routes.guildChannels(serverId))) as {
     id: string
     name: string
     type: ChannelType
@@ -26,7 +26,7 @@ export async function listTextChannels(access: Access, serverId: string): Promis
 
 /** The person with this ID, or those whose name begins like this. Unlike the list of members, it needs no privileged intent. */
 export async function searchMembers(access: Access, serverId: string, nameOrId: string): Promise<Named[]> {
-  const rest = restOf(access)
+  const rest = createRest(access)
   if (/^\d{17,20}$/.test(nameOrId)) {
     return toPeople([(await rest.get(Routes.guildMember(serverId, nameOrId))) as APIGuildMember])
   }
@@ -44,5 +44,7 @@ const toPeople = (members: APIGuildMember[]): Named[] =>
     }))
 
 export async function postText(access: Access, channelId: string, content: string): Promise<void> {
-  await restOf(access).post(Routes.channelMessages(channelId), { body: { content, allowed_mentions: { parse: [] } } })
+  await createRest(access).post(Routes.channelMessages(channelId), {
+    body: { content, allowed_mentions: { parse: [] } },
+  })
 }

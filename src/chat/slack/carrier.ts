@@ -11,7 +11,7 @@ import {
 } from '../cards.ts'
 import { say } from '../texts.ts'
 import type { SlackClients } from './clients.ts'
-import { failureOf, isThreadClosed } from './failure.ts'
+import { classifyFailure, isThreadClosed } from './failure.ts'
 import { filesAsText, uploadFiles, uploadsOf } from './files.ts'
 import { withMentions } from './mentions.ts'
 import type { Pace } from './pace.ts'
@@ -115,7 +115,7 @@ export class SlackCarrier {
       if (isUploaded) return
       await health.watch('files.uploadV2', channel, () => uploadFiles(final, uploads, { channel, thread }))
     } catch (error) {
-      const { kind, code } = failureOf(error)
+      const { kind, code } = classifyFailure(error)
       if (kind === 'throttled' || kind === 'unavailable' || kind === 'revoked') throw this.#toDeliveryError(error)
 
       const reply = { channel, thread_ts: thread, ...filesAsText(message) }
@@ -136,7 +136,7 @@ export class SlackCarrier {
    */
   async #postToAsker(card: ShownCard, refusal: unknown, { isRetry }: Attempt): Promise<Place> {
     const { message, key } = card
-    if (failureOf(refusal).kind !== 'gone') throw refusal
+    if (classifyFailure(refusal).kind !== 'gone') throw refusal
 
     const asker =
       personOf(card) ??
@@ -218,7 +218,7 @@ export class SlackCarrier {
 
   async #delete({ channel, ts }: Place): Promise<void> {
     await this.#options.clients.final.chat.delete({ channel, ts }).catch((error: unknown) => {
-      const { code } = failureOf(error)
+      const { code } = classifyFailure(error)
       if (code !== 'message_not_found' && code !== 'cant_delete_message') throw error
     })
   }
@@ -240,7 +240,7 @@ export class SlackCarrier {
       return ts === undefined ? undefined : { channel, ts, root: thread, isPrivate: false }
     } catch (error) {
       // Where the bot may post but not read, a message twice is better than none.
-      if (['missing-scope', 'gone'].includes(failureOf(error).kind)) return undefined
+      if (['missing-scope', 'gone'].includes(classifyFailure(error).kind)) return undefined
       throw error
     }
   }
@@ -288,7 +288,7 @@ export class SlackCarrier {
     try {
       return await this.#call(kind, method, channel, () => call(this.#render(card)))
     } catch (error) {
-      if (failureOf(error).kind !== 'refused') throw error
+      if (classifyFailure(error).kind !== 'refused') throw error
       return this.#call(kind, method, channel, () => call(withMentions(renderPlain(card.message), card.mentions)))
     }
   }
@@ -297,7 +297,7 @@ export class SlackCarrier {
     try {
       return await this.#options.clients.health.watch(method, channel, call)
     } catch (error) {
-      const failure = failureOf(error)
+      const failure = classifyFailure(error)
       if (failure.kind === 'throttled') this.#options.pace.pause(kind, channel, failure.retryAfterMs)
       throw error
     }
@@ -309,7 +309,7 @@ export class SlackCarrier {
 
   /** What is refused even as plain text is given up, so that the thread goes on. */
   #toDeliveryError(error: unknown): unknown {
-    const { kind, code, retryAfterMs } = failureOf(error)
+    const { kind, code, retryAfterMs } = classifyFailure(error)
     if (kind === 'throttled') return this.#options.errors.throttled(retryAfterMs)
     return kind === 'gone' || kind === 'refused' ? this.#options.errors.gone(code!) : error
   }

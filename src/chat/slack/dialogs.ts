@@ -3,7 +3,7 @@ import type { ModalView } from '@slack/types'
 import type { OpenForm } from '../../core/cards/forms.ts'
 import { say } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { failureOf } from './failure.ts'
+import { classifyFailure } from './failure.ts'
 import type { ListenPorts } from './listen.ts'
 import {
   fieldAction,
@@ -43,7 +43,7 @@ export async function openDialog(
     return 'opened'
   } catch (error) {
     // The same click was delivered twice, and its dialog is open.
-    if (failureOf(error).code === 'exchanged_trigger_id') return 'opened'
+    if (classifyFailure(error).code === 'exchanged_trigger_id') return 'opened'
     log.warn({ error: (error as Error).message }, 'a dialog could not be opened in Slack')
     return 'failed'
   }

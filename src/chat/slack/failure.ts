@@ -61,7 +61,7 @@ const closedThreadCodes = [
   'restricted_action_non_threadable_channel',
 ]
 
-export const isThreadClosed = (error: unknown): boolean => closedThreadCodes.includes(failureOf(error).code ?? '')
+export const isThreadClosed = (error: unknown): boolean => closedThreadCodes.includes(classifyFailure(error).code ?? '')
 
 export interface Failure {
   kind: FailureKind
@@ -74,7 +74,7 @@ export interface Failure {
 }
 
 /** Reads an error of Slack's SDK. */
-export function failureOf(error: unknown): Failure {
+export function classifyFailure(error: unknown): Failure {
   const { code, retryAfter, data } = error as {
     code?: string
     retryAfter?: number

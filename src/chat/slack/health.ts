@@ -1,5 +1,5 @@
 import type { Log } from '../cards.ts'
-import { type Failure, failureOf } from './failure.ts'
+import { classifyFailure, type Failure } from './failure.ts'
 
 /** Refusals that concern one message or one dialog, so there is nothing to repair. */
 const harmless = new Set([
@@ -41,7 +41,7 @@ export class SlackHealth {
       if (this.#troubles.delete(key)) this.#log.info({ method, channel }, 'Slack accepts this call again')
       return answer
     } catch (error) {
-      this.#note(key, method, channel, failureOf(error))
+      this.#note(key, method, channel, classifyFailure(error))
       throw error
     }
   }

@@ -2,7 +2,7 @@ import type { webApi } from '@slack/bolt'
 import type { Identity, Membership } from '../../core/roles.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { failureOf } from './failure.ts'
+import { classifyFailure } from './failure.ts'
 import type { SlackHealth } from './health.ts'
 
 const freshMs = 2 * 60_000
@@ -98,7 +98,7 @@ export class SlackMembership implements Membership {
       const isFull = !isOutside && !about.is_bot && !about.deleted && user !== 'USLACKBOT'
       return { isFull, locale: about.locale }
     } catch (error) {
-      if (['user_not_found', 'user_not_visible'].includes(failureOf(error).code ?? '')) return undefined
+      if (['user_not_found', 'user_not_visible'].includes(classifyFailure(error).code ?? '')) return undefined
       throw error
     }
   }

@@ -21,7 +21,7 @@ export interface TokenTrouble {
 export type TokenLook = TokenRights | TokenTrouble
 
 /** Reads the permissions of a token. A failure is returned, never thrown. */
-export async function lookAtRights(
+export async function readTokenRights(
   proxmox: Proxmox,
   getErrorCode: (error: unknown) => string | undefined,
   signal?: AbortSignal,

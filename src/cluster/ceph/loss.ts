@@ -15,7 +15,7 @@ import {
   readLayout,
 } from './placement.ts'
 import { chooseCephNode, readCeph } from './read.ts'
-import { hasPgState, redundancyOf } from './redundancy.ts'
+import { hasPgState, judgeRedundancy } from './redundancy.ts'
 import { erasureTexts, lossTexts } from './texts.ts'
 
 type LossTarget = { node: string } | { osdId: number }
@@ -76,7 +76,7 @@ export async function readCephLoss(proxmox: Proxmox, target: LossTarget, options
 /** The verdict is that of the pool which fares worst. */
 export function predictLoss(facts: LossFacts, target: LossTarget): CephLoss {
   const { status, osds, pools, monitors, offlineNodes } = facts
-  const redundancy = redundancyOf(status)
+  const redundancy = judgeRedundancy(status)
   const isDegraded = redundancy === 'degraded' || redundancy === 'unavailable'
   const conclude = (verdict: CephLoss['verdict'], values: CephLoss['values'] = {}): CephLoss => ({
     verdict,

@@ -8,7 +8,7 @@ import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { ChangeEffect, Outcome, Results, RunContext, WorkerWords } from '../../core/worker.ts'
 import { readPresence } from '../nodes/node-presence.ts'
 import { readCeph } from './read.ts'
-import { describeRedundancy, redundancyOf } from './redundancy.ts'
+import { describeRedundancy, judgeRedundancy } from './redundancy.ts'
 import { statusTexts } from './status/texts.ts'
 
 export const nooutNeed: Need = { path: '/', privileges: ['Sys.Modify'] }
@@ -94,7 +94,7 @@ async function waitForRedundancy({
     const reading = await readCeph(proxmox)
     if (reading.state !== 'running') return undefined
     latest = {
-      isWhole: redundancyOf(reading.status) === 'whole',
+      isWhole: judgeRedundancy(reading.status) === 'whole',
       text: describeRedundancy(reading.status, job.language),
     }
     return latest.isWhole || (await stopAsked())

@@ -2,7 +2,7 @@ import { fill, type Language } from '../../core/language.ts'
 import type { Field, State } from '../../core/message.ts'
 import type { CephCheck, CephStatus } from '../../proxmox/replies/ceph-status.ts'
 import type { CephReading } from './read.ts'
-import { redundancyOf } from './redundancy.ts'
+import { judgeRedundancy } from './redundancy.ts'
 import { checkTexts, statusTexts } from './status/texts.ts'
 
 export interface CephProblem {
@@ -55,7 +55,7 @@ function inferProblems(status: CephStatus, language: Language): CephProblem[] {
     problems.push({ code: 'OSD_DOWN', severity: 'warning', cause, next: downAndOut.next })
   }
 
-  const redundancy = redundancyOf(status)
+  const redundancy = judgeRedundancy(status)
   if (redundancy === 'degraded') {
     problems.push({ code: 'PG_DEGRADED', severity: 'warning', ...texts.PG_DEGRADED })
   } else if (redundancy === 'unavailable') {

@@ -13,7 +13,7 @@ export function hasPgState({ pgStates }: CephStatus, ...wantedStates: string[]):
 }
 
 /** Judges by the placement groups, because health checks come late and can be muted. */
-export function redundancyOf(status: CephStatus): Redundancy {
+export function judgeRedundancy(status: CephStatus): Redundancy {
   if (!status.hasActiveManager) return 'unknown'
 
   const hasCheck = (wantedCode: string): boolean => status.checks.some(({ code }) => code === wantedCode)
@@ -31,7 +31,7 @@ export function redundancyOf(status: CephStatus): Redundancy {
 
 /** Says whether all copies exist, and how far the recovery is if one runs. */
 export function describeRedundancy(status: CephStatus, language: Language): string {
-  const redundancy = redundancyOf(status)
+  const redundancy = judgeRedundancy(status)
   const sentence = statusTexts[language].redundancy[redundancy]
 
   const pendingCopyCount = status.degradedCopyCount + status.misplacedCopyCount

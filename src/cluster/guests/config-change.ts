@@ -7,7 +7,7 @@ import type { JobRequest } from '../../core/worker.ts'
 import type { GuestConfig, Params } from '../../proxmox/port.ts'
 import { type GuestFacts, guestTitle } from './guest.ts'
 import { type GuestPlan, runOnGuest, type WithWords } from './guest-command.ts'
-import { type GuestId, guestButton, idOf } from './guest-job.ts'
+import { type GuestId, guestButton, toGuestId } from './guest-job.ts'
 
 /** The change of one key in the configuration of a guest. */
 export const ConfigChange = z.object({
@@ -61,7 +61,7 @@ export async function planConfigChanges(
     const title = fill(words.guests[isPending ? 'alreadyPending' : 'alreadySet'], { guest: guestTitle(guest) })
     return answer({ title, state: 'ok', actions: isPending ? [guestButton('vm reboot', guest.vmid, words)] : [] })
   }
-  return runOnGuest(context, facts, worker.job({ ...idOf(guest), digest: config.digest, changes }), {
+  return runOnGuest(context, facts, worker.job({ ...toGuestId(guest), digest: config.digest, changes }), {
     ...plan,
     isCumulative: changes.some(({ isNewDevice }) => isNewDevice),
     shows: changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` })),

@@ -29,7 +29,12 @@ export function haTone(state: string): Tone {
 }
 
 /** What a running guest uses now. Unknown in its first seconds, until the cluster has its statistics. */
-export function loadOf({ status, cpu, memory, maxMemory }: Guest): { cpuPercent: number; memory: Cell } | 'unknown' {
+export function describeLoad({
+  status,
+  cpu,
+  memory,
+  maxMemory,
+}: Guest): { cpuPercent: number; memory: Cell } | 'unknown' {
   if (status !== 'running' || cpu === undefined || !memory || maxMemory === 0) return 'unknown'
   return { cpuPercent: percentOf(cpu, 1), memory: usageCell(memory, maxMemory) }
 }
@@ -38,6 +43,6 @@ export function loadOf({ status, cpu, memory, maxMemory }: Guest): { cpuPercent:
 export function guestMemoryCell(guest: Guest): Cell {
   // Proxmox has no sizes yet for a guest that was created seconds ago.
   const text = guest.maxMemory === 0 ? '' : formatSize(guest.maxMemory)
-  const load = loadOf(guest)
+  const load = describeLoad(guest)
   return load === 'unknown' ? { text } : { ...load.memory, text }
 }

@@ -11,7 +11,7 @@ import { findSameGuest, guestTitle } from './guest.ts'
 export const GuestId = z.object({ vmid: z.int().min(100), kind: z.enum(['qemu', 'lxc']), name: z.string() })
 export type GuestId = z.output<typeof GuestId>
 
-export const idOf = ({ vmid, kind, name }: GuestId): GuestId => ({ vmid, kind, name })
+export const toGuestId = ({ vmid, kind, name }: GuestId): GuestId => ({ vmid, kind, name })
 
 export const lockGuest = ({ vmid }: { vmid?: number | undefined }): string[] =>
   vmid === undefined ? [] : [`guest:${vmid}`]

@@ -27,7 +27,7 @@ export function guestTitle({ kind, vmid, name }: Pick<Guest, 'kind' | 'vmid' | '
   return hasName ? `${label} (${name})` : label
 }
 
-export const toolOf = ({ kind }: Pick<Guest, 'kind'>) => (kind === 'qemu' ? 'qm' : 'pct')
+export const guestCliName = ({ kind }: Pick<Guest, 'kind'>) => (kind === 'qemu' ? 'qm' : 'pct')
 
 /** The key of the configuration that holds the name. */
 export const nameKey = (kind: Guest['kind']) => (kind === 'qemu' ? 'name' : 'hostname')
@@ -60,7 +60,7 @@ export async function readGuest(
   const isNameUnique = guestsCalled(resources.guests, guest.name).length === 1
   const isNameTypable = !/\s|^\d+$/.test(guest.name)
   const called = isNameUnique && isNameTypable ? guest.name : String(guest.vmid)
-  return { ...resources, guest, config, state, tool: toolOf(guest), sid, called }
+  return { ...resources, guest, config, state, tool: guestCliName(guest), sid, called }
 }
 
 /**

@@ -49,7 +49,7 @@ export const sidOf = ({ kind, vmid }: { kind: 'qemu' | 'lxc'; vmid: number }): s
 export const kindOfSid = (sid: string): 'qemu' | 'lxc' => (sid.startsWith('ct:') ? 'lxc' : 'qemu')
 
 /** The VMID in an HA id. */
-export const numberOf = (sid: string): number => Number(sid.slice(sid.indexOf(':') + 1))
+export const vmidOfSid = (sid: string): number => Number(sid.slice(sid.indexOf(':') + 1))
 
 interface ManagedGuest {
   sid: string
@@ -67,13 +67,13 @@ interface ManagedGuest {
  */
 export function findManaged(site: HaSite, given: string, cluster: string): ManagedGuest {
   const typed = given.trim().toLowerCase()
-  const namedById = site.managed.find(({ sid }) => sid === typed || String(numberOf(sid)) === typed)
+  const namedById = site.managed.find(({ sid }) => sid === typed || String(vmidOfSid(sid)) === typed)
   const guest = namedById
-    ? site.guests.find(({ vmid }) => vmid === numberOf(namedById.sid))
+    ? site.guests.find(({ vmid }) => vmid === vmidOfSid(namedById.sid))
     : findGuest(site.guests, given, cluster)
 
   const sid = namedById?.sid ?? sidOf(guest!)
-  const vmid = numberOf(sid)
+  const vmid = vmidOfSid(sid)
   const name = guest?.name || String(vmid)
 
   const resource = namedById ?? site.managed.find((candidate) => candidate.sid === sid)
@@ -89,7 +89,7 @@ export function findManaged(site: HaSite, given: string, cluster: string): Manag
 
 /** `VM 100 (web1)` for `vm:100`. */
 export const titleOfSid = (sid: string, name: string): string =>
-  guestTitle({ kind: kindOfSid(sid), vmid: numberOf(sid), name })
+  guestTitle({ kind: kindOfSid(sid), vmid: vmidOfSid(sid), name })
 
 /** @throws Refused `no-quorum`: a cluster without quorum accepts no changes */
 export function refuseWithoutQuorum({ entries }: Pick<HaSite, 'entries'>, cluster: string): void {

@@ -7,14 +7,14 @@ import { findBlocker, isLocalDisk, isLocalStorage, type StartBlocker } from '../
 import type { Disk } from './config/drives.ts'
 import { parseConfig } from './config/parse.ts'
 import { findStorage } from './create/choose-storage.ts'
-import { toolOf } from './guest.ts'
+import { guestCliName } from './guest.ts'
 import { runTask, type WithSteps } from './guest-job.ts'
-import { numberOf } from './ha-state.ts'
-import { readSite, type SiteLook } from './prediction.ts'
+import { vmidOfSid } from './ha-state.ts'
+import { readSite, type SiteFacts } from './prediction.ts'
 
 /** What is needed to plan the migration of some guests. */
 export interface MigrationFacts {
-  site: SiteLook
+  site: SiteFacts
   model: ClusterModel
   /** The CPU features of each node. Read only if a VM has the CPU type `host`. */
   cpuFlags: ReadonlyMap<string, readonly string[]>
@@ -50,7 +50,7 @@ export async function readMigrationFacts(
 }
 
 /** The attached disks that a migration copies. Of a replicated one it copies only the changes, but needs `localDisks` too. */
-export const localDisksOf = (site: SiteLook, vmid: number): Disk[] =>
+export const localDisksOf = (site: SiteFacts, vmid: number): Disk[] =>
   parseConfig(site.configs.get(vmid) ?? {}).disks.filter((disk) => isLocalDisk(disk, site))
 
 /** Something that prevents a migration. `key` is the drive or device. */
@@ -83,7 +83,7 @@ export function findObstacles(
   target: string,
   copy: { isAllowed: boolean; storage?: string | undefined },
 ): Obstacle[] {
-  const vmid = numberOf(guest.sid)
+  const vmid = vmidOfSid(guest.sid)
   const config = site.configs.get(vmid) ?? {}
   const { unusedDisks, cloudInit } = parseConfig(config)
   const isLive = guest.running && guest.sid.startsWith('vm:')
@@ -143,7 +143,7 @@ const migrationOptions = (kind: GuestRef['kind'], { running, localDisks, storage
 
 /** The same by hand. */
 export const migrationLine = (guest: Omit<GuestRef, 'node'>, migration: Migration): string =>
-  `${toolOf(guest)} migrate ${guest.vmid} ${migration.target} ${shellOptions(migrationOptions(guest.kind, migration))}`.trim()
+  `${guestCliName(guest)} migrate ${guest.vmid} ${migration.target} ${shellOptions(migrationOptions(guest.kind, migration))}`.trim()
 
 /** Migrates a guest in the step `move`. @throws Refused if Proxmox does not, or if the task fails */
 export const migrateGuest = (

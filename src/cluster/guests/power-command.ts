@@ -18,7 +18,7 @@ import { optionalField } from '../../core/message.ts'
 import { reads } from '../../core/needs.ts'
 import { formatDuration } from '../../core/time.ts'
 import type { JobRequest, Worker } from '../../core/worker.ts'
-import { decidedOn, type GuestFacts, guestTitle, hasAgent, readGuest, refuseLocked, toolOf } from './guest.ts'
+import { decidedOn, type GuestFacts, guestCliName, guestTitle, hasAgent, readGuest, refuseLocked } from './guest.ts'
 import type { WithWords } from './guest-command.ts'
 import {
   changesOneOrMany,
@@ -138,7 +138,7 @@ async function planForSelection(context: PowerContext, { action, bulk, text }: P
     options: { action, timeoutSeconds: seconds, force: force || undefined, maySkip: true },
     shows: optionalField(say('timeout'), seconds && say(afterTimeout, { seconds })),
     warnings: text.en.warning ? [say('warning', { vmid: filterText(args) })] : [],
-    shell: (guest) => `${toolOf(guest)} ${action} ${guest.vmid}`,
+    shell: (guest) => `${guestCliName(guest)} ${action} ${guest.vmid}`,
   })
 }
 

@@ -6,7 +6,7 @@ import { readStartFacts, type StartFacts } from '../ha/prediction/start-facts.ts
 import { type HaSite, readHa, sidOf } from './ha-state.ts'
 
 /** What a prediction needs to know of a cluster. */
-export interface SiteLook extends StartFacts {
+export interface SiteFacts extends StartFacts {
   ha: HaSite
   status: ClusterStatus
   /** Missing if corosync.conf cannot be read. */
@@ -22,7 +22,7 @@ export async function readSite(
   proxmox: Proxmox,
   needsConfig: (guest: Guest, isManaged: boolean) => boolean,
   signal: AbortSignal,
-): Promise<SiteLook> {
+): Promise<SiteFacts> {
   const [ha, status, votes, qdevice, options] = await Promise.all([
     readHa(proxmox, signal),
     proxmox.clusterStatus({ signal }),
@@ -40,7 +40,7 @@ export async function readSite(
   })
   const startFacts = await readStartFacts(proxmox, [...configs.values()], signal)
 
-  const site: SiteLook = { ha, status, qdevice, ...startFacts, configs }
+  const site: SiteFacts = { ha, status, qdevice, ...startFacts, configs }
   if (votes) site.votes = votes
   if (options) site.options = options
   return site

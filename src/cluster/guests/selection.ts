@@ -10,7 +10,7 @@ import type { Guest, Resources } from '../../proxmox/port.ts'
 import { parseList } from './config/grammar.ts'
 import { guestTitle } from './guest.ts'
 import { changesGuest, type GuestPlan, type PlanDetails, type WithWords } from './guest-command.ts'
-import { GuestId, idOf } from './guest-job.ts'
+import { GuestId, toGuestId } from './guest-job.ts'
 import { someNode } from './ha-state.ts'
 
 /** The arguments of a command that works on one guest or on many. */
@@ -125,7 +125,7 @@ export function runOnSelection(
   const title = say('title', values)
 
   const parallelCount = args.parallel ?? args.limit ?? defaultParallelCount
-  const job = bulk.job({ worker, options, guests: guests.map(idOf), limit: parallelCount, title })
+  const job = bulk.job({ worker, options, guests: guests.map(toGuestId), limit: parallelCount, title })
 
   const details: PlanDetails = {
     title,

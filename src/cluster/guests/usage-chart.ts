@@ -28,7 +28,7 @@ const colors = ['#1f6feb', '#d4760a']
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
 /** Four panels as options of ECharts. Times are hours before the last sample, so they are the same in every time zone. */
-export function usageChartOf(chart: UsageChart) {
+export function layOutUsageChart(chart: UsageChart) {
   const parts = panels.map((panel, index) => buildPanel(chart, panel, index))
   const option = {
     animation: false,

@@ -37,7 +37,7 @@ export interface HaConfiguration {
   managed: readonly Pick<HaResource, 'sid' | 'group'>[]
 }
 
-export function affinitiesOf({ rules = [], groups = [], managed }: HaConfiguration): Affinities {
+export function toAffinities({ rules = [], groups = [], managed }: HaConfiguration): Affinities {
   const nodeRules = rules.filter(({ type }) => type === 'node-affinity')
   const resourceRules = rules.filter(({ type }) => type === 'resource-affinity')
 
@@ -93,11 +93,11 @@ export function parseNodes(text: string): RankedNode[] | undefined {
   return nodes.length === 0 ? undefined : ranked(nodes)
 }
 
-export const nodeAffinityOf = ({ nodeAffinities }: Affinities, sid: string): NodeAffinity | undefined =>
+export const findNodeAffinity = ({ nodeAffinities }: Affinities, sid: string): NodeAffinity | undefined =>
   nodeAffinities.find(({ sids, disabled }) => !disabled && sids.includes(sid))
 
 /** The enabled rules of one kind that contain the guest. */
-export const resourceAffinitiesOf = (
+export const listResourceAffinities = (
   { resourceAffinities }: Affinities,
   kind: ResourceAffinity['kind'],
   sid: string,
@@ -106,21 +106,21 @@ export const resourceAffinitiesOf = (
 
 /** The nodes that a strict node affinity allows; without one, all. */
 export function allowedNodes(affinities: Affinities, sid: string, nodes: readonly string[]): string[] {
-  const affinity = nodeAffinityOf(affinities, sid)
+  const affinity = findNodeAffinity(affinities, sid)
   if (!affinity?.strict) return [...nodes]
   return nodes.filter((node) => affinity.nodes.some((ranked) => ranked.node === node))
 }
 
 /** Returns a function that tells the nodes on which HA may run a guest. */
 export function allowedNodesIn(site: HaConfiguration & { nodes: readonly { name: string }[] }) {
-  const affinities = affinitiesOf(site)
+  const affinities = toAffinities(site)
   const names = site.nodes.map(({ name }) => name)
   return (sid: string): string[] => allowedNodes(affinities, sid, names)
 }
 
 /** The online nodes with the highest priority for a guest. Without a preference for any of them: all, or none if it is strict. */
 export function preferredNodes(affinities: Affinities, sid: string, online: readonly string[]): string[] {
-  const affinity = nodeAffinityOf(affinities, sid)
+  const affinity = findNodeAffinity(affinities, sid)
   const available = (affinity?.nodes ?? []).filter(({ node }) => online.includes(node))
   if (available.length === 0) return affinity?.strict ? [] : [...online]
   return available.filter(({ priority }) => priority === available[0]!.priority).map(({ node }) => node)
@@ -132,7 +132,7 @@ export function companions(affinities: Affinities, sid: string): string[] {
 
   // The loop also visits the members that are added while it runs.
   for (const member of members) {
-    const partnerSids = resourceAffinitiesOf(affinities, 'together', member).flatMap(({ sids }) => sids)
+    const partnerSids = listResourceAffinities(affinities, 'together', member).flatMap(({ sids }) => sids)
     for (const partnerSid of partnerSids) members.add(partnerSid)
   }
 
@@ -160,13 +160,13 @@ export function effectsOfMove(
   const effects: MoveEffects = { along: movedSids.filter((movedSid) => movedSid !== sid), blocking: [], barred: [] }
 
   for (const movedSid of movedSids) {
-    for (const rule of resourceAffinitiesOf(affinities, 'apart', movedSid)) {
+    for (const rule of listResourceAffinities(affinities, 'apart', movedSid)) {
       const sidsOnTarget = rule.sids.filter((otherSid) => !movedSids.includes(otherSid) && places[otherSid] === target)
       for (const otherSid of sidsOnTarget) effects.blocking.push({ sid: otherSid, rule: rule.name })
     }
 
     const isAllowed = allowedNodes(affinities, movedSid, [target]).length > 0
-    if (!isAllowed) effects.barred.push({ sid: movedSid, rule: nodeAffinityOf(affinities, movedSid)!.name })
+    if (!isAllowed) effects.barred.push({ sid: movedSid, rule: findNodeAffinity(affinities, movedSid)!.name })
   }
 
   return effects

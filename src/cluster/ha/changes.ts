@@ -1,7 +1,7 @@
 // A plan describes what it will do to the HA configuration as a list of changes, which the worker `ha-config` applies.
 import { z } from 'zod'
 import type { HaGroup, HaResource, HaRule } from '../../proxmox/port.ts'
-import { type Affinities, affinitiesOf, type HaConfiguration, ranked } from './affinity.ts'
+import { type Affinities, type HaConfiguration, ranked, toAffinities } from './affinity.ts'
 
 const rankedNodes = z.array(z.object({ node: z.string(), priority: z.int() }))
 
@@ -56,7 +56,7 @@ export type RuleChange = Extract<HaChange, { what: 'rule' }>
 export type GroupChange = Extract<HaChange, { what: 'group' }>
 
 /** @param hasRules true from Proxmox VE 9 on, where failback is a setting of the guest and no longer of its group */
-export function settingsOf(resource: Omit<HaResource, 'sid'>, hasRules: boolean): ResourceSettings {
+export function toResourceSettings(resource: Omit<HaResource, 'sid'>, hasRules: boolean): ResourceSettings {
   const { state, maxRestart, maxRelocate, failback, group, comment } = resource
 
   const settings: ResourceSettings = { state, maxRestart, maxRelocate }
@@ -99,7 +99,7 @@ export function applyChanges(
   configuration: HaConfiguration,
   changes: readonly HaChange[],
 ): { affinities: Affinities; managed: string[] } {
-  let affinities = affinitiesOf(configuration)
+  let affinities = toAffinities(configuration)
   const managedSids = new Set(configuration.managed.map(({ sid }) => sid))
 
   for (const change of changes) {

@@ -2,8 +2,8 @@ import type { ShutdownPolicy } from '../../proxmox/port.ts'
 import { parseConfig, storagesInUse } from '../guests/config/parse.ts'
 import { hasAgent } from '../guests/guest.ts'
 import { disarmedState, type HaSite, sidOf } from '../guests/ha-state.ts'
-import type { SiteLook } from '../guests/prediction.ts'
-import { type Affinities, affinitiesOf } from './affinity.ts'
+import type { SiteFacts } from '../guests/prediction.ts'
+import { type Affinities, toAffinities } from './affinity.ts'
 import {
   blockersAfterCopy,
   findOfflineOnlyDevices,
@@ -12,8 +12,8 @@ import {
   type StartBlocker,
 } from './prediction/start-blockers.ts'
 import type { Replica } from './prediction/start-facts.ts'
-import { type Qdevice, qdeviceOf, type Voters } from './quorum.ts'
-import { type Intake, intakeOf } from './receiving-nodes.ts'
+import { parseQdevice, type Qdevice, type Voters } from './quorum.ts'
+import { type Intake, judgeIntake } from './receiving-nodes.ts'
 
 /** A guest and what limits the nodes it can run on. */
 export interface ModelGuest {
@@ -87,7 +87,7 @@ export const openNodesOf = ({ nodes }: ClusterModel): ModelNode[] =>
   nodes.filter(({ online, intake = 'open' }) => online && intake === 'open')
 
 /** Converts what was read of a cluster. Unreadable parts get Proxmox's defaults. */
-export function modelCluster(site: SiteLook): ClusterModel {
+export function modelCluster(site: SiteFacts): ClusterModel {
   const { ha, status, votes, qdevice, options } = site
   // Proxmox ignores a rule that has errors.
   const effectiveRules = ha.rules?.filter(({ errors }) => Object.keys(errors).length === 0)
@@ -99,12 +99,12 @@ export function modelCluster(site: SiteLook): ClusterModel {
     disarmed: disarmedState(ha) !== undefined,
     policy: options?.shutdownPolicy ?? 'conditional',
     scheduler: options ? (options.scheduler ?? 'basic') : 'unknown',
-    affinities: affinitiesOf({ ...ha, rules: effectiveRules }),
+    affinities: toAffinities({ ...ha, rules: effectiveRules }),
     guests: ha.guests.filter(({ template }) => !template).map((guest) => modelGuest(guest, site)),
     managed: ha.managed.map((resource) => modelManagedGuest(resource, ha)),
   }
 
-  const device = qdeviceOf(qdevice, status.members.length)
+  const device = parseQdevice(qdevice, status.members.length)
   if (device) model.qdevice = device
   if (ha.manager?.master !== undefined) model.master = ha.manager.master
 
@@ -114,10 +114,10 @@ export function modelCluster(site: SiteLook): ClusterModel {
 function modelNode({ name, status, memory, maxMemory }: HaSite['nodes'][number], ha: HaSite): ModelNode {
   // Without statistics, as in the first seconds after its start, the status of an online node is `unknown`.
   const online = status !== 'offline'
-  return { name, online, intake: intakeOf(ha, name), memory, maxMemory }
+  return { name, online, intake: judgeIntake(ha, name), memory, maxMemory }
 }
 
-export function modelGuest(guest: HaSite['guests'][number], site: SiteLook): ModelGuest {
+export function modelGuest(guest: HaSite['guests'][number], site: SiteFacts): ModelGuest {
   const basics = {
     sid: sidOf(guest),
     name: guest.name,

@@ -2,7 +2,7 @@ import type { RunPlan } from '../../core/command.ts'
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
 import { type HaSite, haDecidedOn, refuseFirst, sidOf, someNode } from '../guests/ha-state.ts'
-import { type Affinities, affinitiesOf } from './affinity.ts'
+import { type Affinities, toAffinities } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
 import { conflictsWith, findConflicts } from './conflicts.ts'
 import { describeChanges, shellCommand } from './describe-changes.ts'
@@ -76,7 +76,7 @@ const isStoppedState = (state: string | undefined): boolean => state === 'stoppe
 
 /** Finds the running containers that HA moves because of changed rules. Unlike VMs, they cannot migrate live. */
 function findRestartedContainers(site: HaSite, changes: readonly HaChange[]): string[] {
-  const currentAffinities = affinitiesOf(site)
+  const currentAffinities = toAffinities(site)
   const { affinities: newAffinities, managed } = applyChanges(site, changes)
 
   const online = receivingNodes(site)

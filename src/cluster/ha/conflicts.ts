@@ -1,11 +1,11 @@
-import { numberOf } from '../guests/ha-state.ts'
+import { vmidOfSid } from '../guests/ha-state.ts'
 import {
   type Affinities,
   allowedNodes,
   companions,
+  listResourceAffinities,
   type NodeAffinity,
   type ResourceAffinity,
-  resourceAffinitiesOf,
 } from './affinity.ts'
 
 /** A problem of a rule. `code` names the text that explains it, and `values` fill that text. */
@@ -88,7 +88,7 @@ function checkResourceAffinity(rule: ResourceAffinity, context: RuleContext): Co
 
 function checkGuestsAreManaged({ name, sids }: NodeAffinity | ResourceAffinity, { managed }: RuleContext): Conflict[] {
   const unmanagedSids = sids.filter((sid) => !managed.includes(sid))
-  return unmanagedSids.map((sid) => conflict('ha-not-managed', name, { sid, guest: numberOf(sid) }))
+  return unmanagedSids.map((sid) => conflict('ha-not-managed', name, { sid, guest: vmidOfSid(sid) }))
 }
 
 function checkOneNodeAffinityPerGuest({ nodeAffinities }: Affinities): Conflict[] {
@@ -96,7 +96,7 @@ function checkOneNodeAffinityPerGuest({ nodeAffinities }: Affinities): Conflict[
   for (const [first, second] of listPairs(nodeAffinities)) {
     const sharedSids = first.sids.filter((sid) => second.sids.includes(sid))
     for (const sid of sharedSids) {
-      conflicts.push(conflict('ha-two-preferences', second.name, { other: first.name, sid, guest: numberOf(sid) }))
+      conflicts.push(conflict('ha-two-preferences', second.name, { other: first.name, sid, guest: vmidOfSid(sid) }))
     }
   }
   return conflicts
@@ -108,7 +108,7 @@ function checkNotAlsoTogether({ name, sids }: ResourceAffinity, enabled: Affinit
   for (const [first, second] of listPairs(sids)) {
     if (!companions(enabled, first).includes(second)) continue
 
-    const togetherRule = resourceAffinitiesOf(enabled, 'together', first)[0]?.name ?? ''
+    const togetherRule = listResourceAffinities(enabled, 'together', first)[0]?.name ?? ''
     conflicts.push(conflict('ha-together-and-apart', name, { other: togetherRule, sids: `${first}, ${second}` }))
   }
   return conflicts

@@ -1,6 +1,6 @@
 import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
-import { numberOf } from '../guests/ha-state.ts'
+import { vmidOfSid } from '../guests/ha-state.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from '../guests/migration.ts'
 import type { DrainedNode } from '../nodes/maintenance/drains.ts'
 import type { MoveFromNode } from '../nodes/maintenance/move-guests.ts'
@@ -13,8 +13,8 @@ export async function findDrainedGuests(proxmox: Proxmox, { guests }: DrainedNod
   const sids: string[] = []
   for (const atSeconds of new Set(guests.map(({ seenAtSeconds }) => seenAtSeconds))) {
     const seen = guests.filter(({ seenAtSeconds }) => seenAtSeconds === atSeconds).map(({ sid }) => sid)
-    const replaced = new Set(await findReplacedGuests(proxmox, { vmids: seen.map(numberOf), atSeconds }))
-    sids.push(...seen.filter((sid) => !replaced.has(numberOf(sid))))
+    const replaced = new Set(await findReplacedGuests(proxmox, { vmids: seen.map(vmidOfSid), atSeconds }))
+    sids.push(...seen.filter((sid) => !replaced.has(vmidOfSid(sid))))
   }
   return sids
 }
@@ -53,7 +53,7 @@ export function planReturn(
     else if (running && guest.memory > freeBytes) stays.push({ sid, name, why: 'memory', key: '' })
     else {
       if (running) freeBytes -= guest.memory
-      const localDisks = localDisksOf(facts.site, numberOf(sid)).length > 0
+      const localDisks = localDisksOf(facts.site, vmidOfSid(sid)).length > 0
       moves.push({ sid, name, source: guest.node, target: node, ha: managed !== undefined, running, localDisks })
     }
   }

@@ -1,10 +1,10 @@
 // A drain migrates all guests off a node, so that the node can be maintained.
 import type { Words } from '../../core/ports.ts'
-import { numberOf } from '../guests/ha-state.ts'
+import { vmidOfSid } from '../guests/ha-state.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from '../guests/migration.ts'
 import { allowedNodes, preferredNodes } from './affinity.ts'
 import { type ClusterModel, type ManagedGuest, type ModelGuest, openNodesOf } from './cluster-model.ts'
-import { impactOf, type Prediction } from './prediction/impact.ts'
+import { type Prediction, predictNodeLoss } from './prediction/impact.ts'
 import { chooseNode, type Placement } from './selection.ts'
 
 export interface Move {
@@ -60,7 +60,7 @@ export function planDrain(
 ): Drain {
   const { model } = facts
   // Each migration names its target, so the scheduler of the cluster has no say. `basic` spreads the guests evenly.
-  const { predictions } = impactOf({ ...model, scheduler: 'basic' }, { node, kind: 'migrate' })
+  const { predictions } = predictNodeLoss({ ...model, scheduler: 'basic' }, { node, kind: 'migrate' })
 
   const receivers = openNodesOf(model).filter(({ name }) => name !== node && !avoid.includes(name))
   const freeMemory = new Map(receivers.map(({ name, memory, maxMemory }) => [name, maxMemory - memory]))
@@ -140,7 +140,7 @@ function planMove(
   prediction: Prediction | undefined,
 ): Move {
   const { model, site } = facts
-  const localDisks = localDisksOf(site, numberOf(sid)).length > 0
+  const localDisks = localDisksOf(site, vmidOfSid(sid)).length > 0
   const managed = findManagedGuest(model, sid)
   if (!managed) return { sid, name, target, ha: false, running, localDisks, bounces: false }
 

@@ -1,8 +1,8 @@
 import { Refused } from '../../core/errors.ts'
 import type { HaResource, RankedNode } from '../../proxmox/port.ts'
-import { type HaSite, numberOf } from '../guests/ha-state.ts'
-import { affinitiesOf, ranked } from './affinity.ts'
-import { groupSettings, type HaChange, type ResourceSettings, ruleSettings, settingsOf } from './changes.ts'
+import { type HaSite, vmidOfSid } from '../guests/ha-state.ts'
+import { ranked, toAffinities } from './affinity.ts'
+import { groupSettings, type HaChange, type ResourceSettings, ruleSettings, toResourceSettings } from './changes.ts'
 import type { Draft } from './drafts.ts'
 import { hasDrainMark } from './drain.ts'
 
@@ -36,7 +36,7 @@ function listRulesAndDrafts(site: HaSite, drafts: readonly Draft[]): Group[] {
   const neverFailsBack = (sid: string): boolean =>
     site.managed.some((resource) => resource.sid === sid && !resource.failback && !hasDrainMark(resource.comment))
 
-  const groupsWithGuests = affinitiesOf(site).nodeAffinities.map(({ name, nodes, strict, sids }) => {
+  const groupsWithGuests = toAffinities(site).nodeAffinities.map(({ name, nodes, strict, sids }) => {
     const draft = drafts.find((candidate) => candidate.name === name)
     return { name, nodes, strict, sids, nofailback: draft?.nofailback ?? sids.every(neverFailsBack) }
   })
@@ -103,13 +103,13 @@ export function failbackAfterJoining(
 /** @throws Refused `ha-not-managed` */
 export function requireResource(site: HaSite, sid: string): HaResource {
   const resource = site.managed.find((managed) => managed.sid === sid)
-  if (!resource) throw new Refused('ha-not-managed', { sid, guest: numberOf(sid) })
+  if (!resource) throw new Refused('ha-not-managed', { sid, guest: vmidOfSid(sid) })
   return resource
 }
 
 /** A change of some HA settings of a guest. @throws Refused `ha-not-managed` */
 export function changeResource(site: HaSite, sid: string, settings: Partial<ResourceSettings>): HaChange {
-  const current = settingsOf(requireResource(site, sid), site.rules !== undefined)
+  const current = toResourceSettings(requireResource(site, sid), site.rules !== undefined)
   return { what: 'resource', id: sid, was: current, to: { ...current, ...settings } }
 }
 

@@ -19,14 +19,14 @@ import {
   disarmedState,
   findManaged,
   type HaSite,
-  numberOf,
   readHa,
   refuseWithoutQuorum,
   sidOf,
+  vmidOfSid,
 } from '../guests/ha-state.ts'
 import { findObstacles, readMigrationFacts } from '../guests/migration.ts'
-import { affinitiesOf, effectsOfMove, type MoveEffects, nodeAffinityOf, preferredNodes } from './affinity.ts'
-import { intakeOf, receivingNodes } from './receiving-nodes.ts'
+import { effectsOfMove, findNodeAffinity, type MoveEffects, preferredNodes, toAffinities } from './affinity.ts'
+import { judgeIntake, receivingNodes } from './receiving-nodes.ts'
 
 interface MovePayload {
   sid: string
@@ -94,7 +94,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       const node = findNode(site.nodes, args.node, cluster).name
       const { sourceNode } = checkManagerAccepts(site, guest, node)
 
-      const effects = effectsOfMove(affinitiesOf(site), sid, node, mapGuestsToNodes(site))
+      const effects = effectsOfMove(toAffinities(site), sid, node, mapGuestsToNodes(site))
       refuseByRules(effects, { name, guest: vmid, node })
 
       const { along } = effects
@@ -138,7 +138,7 @@ function checkManagerAccepts(site: HaSite, guest: ManagedGuest, node: string): {
   if (guest.resource.state === 'ignored') throw new Refused('ha-is-ignored', values)
   if (entry.node === node) throw new Refused('ha-already-there', values)
 
-  const intake = intakeOf(site, node)
+  const intake = judgeIntake(site, node)
   if (intake === 'maintenance') throw new Refused('ha-in-maintenance', values)
   if (intake !== 'open') throw new Refused('ha-node-not-ready', values)
 
@@ -154,8 +154,8 @@ function predictFailback(
   { sid, resource }: ManagedGuest,
   target: string,
 ): { rule: string; preferred: string } | undefined {
-  const affinities = affinitiesOf(site)
-  const rule = nodeAffinityOf(affinities, sid)?.name
+  const affinities = toAffinities(site)
+  const rule = findNodeAffinity(affinities, sid)?.name
   if (rule === undefined) return undefined
 
   const group = site.groups?.find((candidate) => candidate.group === rule)
@@ -182,7 +182,7 @@ async function refuseObstacles(
     const obstacle = findObstacles(facts, duringMove, target, { isAllowed: true }).find(({ why }) => why !== 'unknown')
     if (!obstacle) continue
 
-    const values = { name: guest.name, guest: numberOf(guest.sid), key: obstacle.key, node: target }
+    const values = { name: guest.name, guest: vmidOfSid(guest.sid), key: obstacle.key, node: target }
     throw new Refused('ha-cannot-move', { ...values, why: fill(words.hosts.stays[obstacle.why], values) })
   }
 }

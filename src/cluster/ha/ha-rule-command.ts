@@ -5,7 +5,15 @@ import { Refused } from '../../core/errors.ts'
 import { type Bilingual, fill } from '../../core/language.ts'
 import { reads } from '../../core/needs.ts'
 import type { JobRequest } from '../../core/worker.ts'
-import { guestsNamed, type HaSite, numberOf, readHa, refuseWithoutQuorum, ruleName, sidOf } from '../guests/ha-state.ts'
+import {
+  guestsNamed,
+  type HaSite,
+  readHa,
+  refuseWithoutQuorum,
+  ruleName,
+  sidOf,
+  vmidOfSid,
+} from '../guests/ha-state.ts'
 import { type HaChange, ruleSettings, withoutUnchanged } from './changes.ts'
 import { planChanges, refuseConflicts } from './config-plan.ts'
 
@@ -91,7 +99,7 @@ function resolveGuestSids(site: HaSite, typedGuests: string, cluster: string): s
 
 /** Builds a name such as `apart-100-101`. */
 function buildDefaultName(kind: RuleKind, sids: readonly string[]): string {
-  const vmids = sids.map(numberOf)
+  const vmids = sids.map(vmidOfSid)
   return [kind, ...vmids].join('-').slice(0, maxDefaultNameLength)
 }
 

@@ -6,9 +6,9 @@
 import type { Language } from '../../core/language.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
 import { type CephLoss, isSafeLoss, readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
-import { readSite, type SiteLook } from '../guests/prediction.ts'
+import { readSite, type SiteFacts } from '../guests/prediction.ts'
 import { type ClusterModel, modelCluster, votersOf } from './cluster-model.ts'
-import { type Impact, impactOf, type LossKind, type Prediction } from './prediction/impact.ts'
+import { type Impact, type LossKind, type Prediction, predictNodeLoss } from './prediction/impact.ts'
 import { predictQuorum } from './prediction/quorum-outcome.ts'
 import type { Voters } from './quorum.ts'
 
@@ -80,7 +80,7 @@ export interface NodeStop {
 }
 
 export function judgeStop(model: ClusterModel, cephLoss: CephLoss, loss: { node: string; kind: LossKind }): NodeStop {
-  const impact = impactOf(model, loss)
+  const impact = predictNodeLoss(model, loss)
   const facts = { voters: votersOf(model), cephLoss, services: model.managed, predictions: impact.predictions }
   return { impact, cephLoss, objections: findObjections(loss.node, facts) }
 }
@@ -90,7 +90,7 @@ export async function readNodeStop(
   proxmox: Proxmox,
   loss: { node: string; kind: LossKind },
   signal: AbortSignal,
-): Promise<NodeStop & { site: SiteLook }> {
+): Promise<NodeStop & { site: SiteFacts }> {
   const [site, cephLoss] = await Promise.all([
     readSite(proxmox, (guest) => guest.node === loss.node, signal),
     readCephLoss(proxmox, { node: loss.node }, { signal }),

@@ -36,7 +36,7 @@ interface NodeVotes {
 }
 
 /** Sums up the votes. A node of `votes` that is no member counts as offline. */
-export function quorumOf({ quorate, members, votes, qdevice }: Voters): Quorum {
+export function computeQuorum({ quorate, members, votes, qdevice }: Voters): Quorum {
   const nodes = votes.length > 0 ? votes : members.map(({ name }) => ({ name, votes: 1 }))
   const onlineNames = new Set(members.filter(({ online }) => online).map(({ name }) => name))
   const onlineNodes = nodes.filter(({ name }) => onlineNames.has(name))
@@ -69,8 +69,8 @@ function countTolerableFailures(onlineNodes: readonly NodeVotes[], spareVotes: n
 /** Counts the votes after a node has failed. Offline nodes stay offline, and quorum does not come back by a failure. */
 export function quorumWithout(node: string, voters: Voters): Quorum {
   const members = voters.members.map(({ name, online }) => ({ name, online: online && name !== node }))
-  const { present, needed } = quorumOf({ ...voters, members })
-  return quorumOf({ ...voters, members, quorate: voters.quorate && present >= needed })
+  const { present, needed } = computeQuorum({ ...voters, members })
+  return computeQuorum({ ...voters, members, quorate: voters.quorate && present >= needed })
 }
 
 /** Whether the cluster, with all of its nodes online, keeps quorum when any one of them fails. */
@@ -83,7 +83,7 @@ export function survivesOneFailure(voters: Voters): boolean {
  * Interprets the answer to `GET /cluster/config/qdevice`, which is empty if the cluster has no QDevice. Its votes are in no
  * reply: `pvecm qdevice setup` gives it one for an even number of nodes, else one fewer than there are nodes.
  */
-export function qdeviceOf({ state }: { state?: string }, nodeCount: number): Qdevice | undefined {
+export function parseQdevice({ state }: { state?: string }, nodeCount: number): Qdevice | undefined {
   if (state === undefined) return undefined
 
   const votes = nodeCount % 2 === 0 ? 1 : nodeCount - 1

@@ -14,7 +14,7 @@ export interface IntakeFacts {
 }
 
 /** The HA manager places guests only on nodes in its state `online`, and drops orders to move one to any other node. */
-export function intakeOf({ nodes, manager }: IntakeFacts, name: string): Intake {
+export function judgeIntake({ nodes, manager }: IntakeFacts, name: string): Intake {
   const node = nodes.find((one) => one.name === name)
   // In the first seconds after its start, the status of an online node is `unknown`.
   if (!node || node.status === 'offline') return 'offline'
@@ -30,4 +30,4 @@ export function intakeOf({ nodes, manager }: IntakeFacts, name: string): Intake 
 
 /** The names of the nodes that may receive guests, in the order of `nodes`. */
 export const receivingNodes = (facts: IntakeFacts): string[] =>
-  facts.nodes.map(({ name }) => name).filter((name) => intakeOf(facts, name) === 'open')
+  facts.nodes.map(({ name }) => name).filter((name) => judgeIntake(facts, name) === 'open')

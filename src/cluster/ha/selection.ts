@@ -1,5 +1,5 @@
 // Predicts the node that Proxmox's HA manager selects for a guest.
-import { type Affinities, companions, nodeAffinityOf, resourceAffinitiesOf } from './affinity.ts'
+import { type Affinities, companions, findNodeAffinity, listResourceAffinities } from './affinity.ts'
 
 /** Where a guest is, and where it is being moved to. */
 export interface Placement {
@@ -59,7 +59,9 @@ function findBestNodes(choice: Choice): string[] {
 /** Groups the online nodes into tiers of equal priority, the highest first. */
 function groupNodesByPriority({ sid, affinities, online }: Choice): string[][] {
   // Guests that must be together share one node affinity: the first that any of them has.
-  const [affinity] = [sid, ...companions(affinities, sid)].flatMap((member) => nodeAffinityOf(affinities, member) ?? [])
+  const [affinity] = [sid, ...companions(affinities, sid)].flatMap(
+    (member) => findNodeAffinity(affinities, member) ?? [],
+  )
 
   const onlineNodes = online.toSorted()
   const ruleNodes = (affinity?.nodes ?? []).filter(({ node }) => onlineNodes.includes(node))
@@ -77,7 +79,7 @@ function groupNodesByPriority({ sid, affinities, online }: Choice): string[][] {
 /** Finds the nodes of guests from which this one, or one that must be with it, has to be apart. */
 function findNodesToAvoid({ sid, affinities, places }: Choice): Set<string | undefined> {
   const members = companions(affinities, sid)
-  const apartRules = members.flatMap((member) => resourceAffinitiesOf(affinities, 'apart', member))
+  const apartRules = members.flatMap((member) => listResourceAffinities(affinities, 'apart', member))
 
   const separatedSids = apartRules
     .flatMap(({ sids }) => sids.filter((otherSid) => !members.includes(otherSid)))

@@ -1,5 +1,5 @@
 import type { CallOptions, ClusterStatus, Proxmox } from '../../proxmox/port.ts'
-import { qdeviceOf, type Voters } from './quorum.ts'
+import { parseQdevice, type Voters } from './quorum.ts'
 
 /** Reads who votes in a cluster, its QDevice included. */
 export async function readVoters(proxmox: Proxmox, options: CallOptions): Promise<Voters> {
@@ -16,5 +16,5 @@ export async function readVotersOf(
     proxmox.votes(options).catch(() => []),
     proxmox.qdevice(options).catch(() => ({})),
   ])
-  return { quorate: cluster?.quorate ?? true, members, votes, qdevice: qdeviceOf(device, members.length) }
+  return { quorate: cluster?.quorate ?? true, members, votes, qdevice: parseQdevice(device, members.length) }
 }

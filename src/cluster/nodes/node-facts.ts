@@ -1,7 +1,7 @@
 import { seenNow } from '../../core/guests/find.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { present } from '../../proxmox/replies/parse.ts'
-import { qdeviceOf } from '../ha/quorum.ts'
+import { parseQdevice } from '../ha/quorum.ts'
 import type { ClusterFacts } from './node-check.ts'
 
 /** Storage types that need memory on the node. */
@@ -40,7 +40,7 @@ export async function readNodes(
     })
   })
   return corosync && corosync.length > 0
-    ? { hosts, corosync, qdevice: qdeviceOf(device ?? {}, corosync.length) }
+    ? { hosts, corosync, qdevice: parseQdevice(device ?? {}, corosync.length) }
     : { hosts }
 }
 

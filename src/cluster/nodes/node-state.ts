@@ -1,6 +1,6 @@
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
-import { quorumOf } from '../ha/quorum.ts'
+import { computeQuorum } from '../ha/quorum.ts'
 import { readVotersOf } from '../ha/voters.ts'
 
 /** The state of a node in its cluster, as another member reports it. */
@@ -34,7 +34,7 @@ export async function readNodeState(proxmox: ProxmoxPort, node: string, { isAlon
   })
   if (!status) return { online: false, lacksApi: false, quorate: false, votes: 0, expected: 1 }
 
-  const quorum = quorumOf(await readVotersOf(status, proxmox, { avoid: [node] }))
+  const quorum = computeQuorum(await readVotersOf(status, proxmox, { avoid: [node] }))
   const isSeenOnline = status.members.some(({ name, online }) => name === node && online)
   const hostStatus = isSeenOnline ? await proxmox.hostStatus(node).catch(() => undefined) : undefined
 

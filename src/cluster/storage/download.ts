@@ -35,7 +35,7 @@ function decoded(text: string): string {
 }
 
 /** The content type for a file ending. */
-export function contentOf(name: string): 'iso' | 'vztmpl' | 'import' | undefined {
+export function detectContentType(name: string): 'iso' | 'vztmpl' | 'import' | undefined {
   if (/.\.(iso|img)$/i.test(name)) return 'iso'
   if (/.\.tar\.(gz|xz|zst|bz2)$/i.test(name)) return 'vztmpl'
   return /.\.(qcow2|raw|vmdk|ova)$/i.test(name) ? 'import' : undefined

@@ -18,7 +18,7 @@ const reservedBytes = 16 * 1024 ** 2
  * LUN without LVM it overwrites the first sector, even if the volume group cannot be created afterwards.
  * @throws Refused `no-such-base`, `no-such-lun`, `lun-in-use`, `vg-elsewhere`, `lun-of-another`
  */
-export async function lookAtLun(
+export async function inspectLun(
   proxmox: Proxmox,
   { base, vg, node, signal }: { base: string; vg: string; node: string; signal?: AbortSignal },
 ): Promise<Lun> {

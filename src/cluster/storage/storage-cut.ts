@@ -15,10 +15,12 @@ export interface StorageCut {
 }
 
 /** A storage, others with the same data, and those on a LUN of one of them. */
-export function goneWith(sections: readonly StorageConfig[], storage: string): string[] {
+export function listStoragesLostWith(sections: readonly StorageConfig[], storage: string): string[] {
   const withSameData = listNamesWithSameData(sections, storage)
   const onTheirLuns = sections.filter((section) => withSameData.some((name) => isOnLunOf(name, section)))
-  return [...new Set([...withSameData, ...onTheirLuns.flatMap((section) => goneWith(sections, section.storage))])]
+  return [
+    ...new Set([...withSameData, ...onTheirLuns.flatMap((section) => listStoragesLostWith(sections, section.storage))]),
+  ]
 }
 
 /** Asks each node that may use the storage whether it can. */
@@ -33,5 +35,10 @@ export async function readCut(
   const answers = await Promise.all(
     allowedNodes.map(async ({ name }) => ((await readState(proxmox, name, storage)).active ? [name] : [])),
   )
-  return { storage, gone: goneWith(sections, storage), shared: section?.shared ?? false, reachedBy: answers.flat() }
+  return {
+    storage,
+    gone: listStoragesLostWith(sections, storage),
+    shared: section?.shared ?? false,
+    reachedBy: answers.flat(),
+  }
 }

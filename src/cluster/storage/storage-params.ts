@@ -159,7 +159,7 @@ export function storageArgs(
 export type StorageSecret = 'password' | 'keyring'
 
 /** The kind of secret that a storage needs. It is entered outside of the chat. */
-export function secretOf(type: StorageType, args: StorageArgs): StorageSecret | undefined {
+export function findSecretKind(type: StorageType, args: StorageArgs): StorageSecret | undefined {
   if (type === 'pbs' || (type === 'cifs' && args.username !== undefined)) return 'password'
   // Proxmox has the key of the cluster's own Ceph; only an external one needs a key.
   return (type === 'rbd' || type === 'cephfs') && args.monhost !== undefined ? 'keyring' : undefined

@@ -21,7 +21,7 @@ export const describeRisk = ({ code, values }: StorageRisk, { storage: { risks }
 type Nodes = readonly Pick<Node, 'name' | 'status'>[]
 
 /** The risks of one storage. */
-export const risksOf = async (proxmox: Proxmox, site: HaSite, section: StorageConfig, signal: AbortSignal) =>
+export const readStorageRisks = async (proxmox: Proxmox, site: HaSite, section: StorageConfig, signal: AbortSignal) =>
   (await storageRisks(proxmox, site, [section], signal)).filter(({ storage }) => storage === section.storage)
 
 /** The risks of these storages, for the HA guests of the cluster and for the data itself. */

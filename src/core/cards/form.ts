@@ -11,7 +11,7 @@ import { limitToPools, requesterRights } from '../orders/rights.ts'
 import { type Choice, choices } from '../parsing/complete.ts'
 import { argumentFaults } from '../parsing/parse.ts'
 import type { ProxmoxPort } from '../ports.ts'
-import { errorOf } from '../refusal.ts'
+import { toMessageError } from '../refusal.ts'
 import { spellKey, spellOption } from '../spanish/spanish-arguments.ts'
 import { spellLine } from '../spanish/spell-line.ts'
 import { askOnCard, waitingFor } from './order-card.ts'
@@ -57,7 +57,7 @@ export async function formCard(
   const card: Message = {
     title: formTitle(order, services),
     state: 'waiting',
-    form: { id: order.card, fields: await form(command, values, language, proxmox) },
+    form: { id: order.card, fields: await buildFormFields(command, values, language, proxmox) },
     actions: [
       { id: 'form.submit', label: words.actions['form.submit'], style: 'primary' },
       { id: 'form.cancel', label: words.actions['form.cancel'] },
@@ -68,7 +68,7 @@ export async function formCard(
   const [first, ...others] = faults
   if (first) {
     const refusal = new Refused(first.code, first.values, { others })
-    card.error = errorOf(words, command.text[language].refusals, refusal, { command: path })
+    card.error = toMessageError(words, command.text[language].refusals, refusal, { command: path })
   }
   return card
 }
@@ -86,7 +86,7 @@ const mainFieldCount = 5
  * The fields for a command's arguments, with live lists where the cluster answers and defaults filled in. Required ones come
  * first, advanced ones last.
  */
-export async function form(
+export async function buildFormFields(
   command: Command,
   given: Record<string, string>,
   language: Language,

@@ -6,14 +6,14 @@ import type { DispatchServices, TypedLine } from '../events.ts'
 import type { Language } from '../language.ts'
 import type { FormField, Target } from '../message.ts'
 import type { Order } from '../orders/order.ts'
-import { localeOfLine, readOrder } from '../orders/read-order.ts'
+import { readLocaleForLine, readOrder } from '../orders/read-order.ts'
 import { limitToPools, requesterRights, rightsFor } from '../orders/rights.ts'
 import { type Choice, choices } from '../parsing/complete.ts'
-import { argumentFaults, missing } from '../parsing/parse.ts'
+import { argumentFaults, listMissingArguments } from '../parsing/parse.ts'
 import type { ProxmoxPort } from '../ports.ts'
-import { errorOf } from '../refusal.ts'
+import { toMessageError } from '../refusal.ts'
 import { holds, type Identity } from '../roles.ts'
-import { describeMissing, form, formTitle } from './form.ts'
+import { buildFormFields, describeMissing, formTitle } from './form.ts'
 import { savePending, waitingFor } from './order-card.ts'
 
 /** A form for a dialog of the chat platform. */
@@ -58,11 +58,11 @@ export class Forms {
   /** The form that a line opens. Undefined if no argument is missing, or if the line is refused: its card says why. */
   async prepare(typed: TypedLine): Promise<OpenForm | undefined> {
     const services = this.#services
-    const locale = await localeOfLine(typed, services)
+    const locale = await readLocaleForLine(typed, services)
 
     try {
       const order = await readOrder(typed, locale, services)
-      if (missing(order, services.catalogue.commandAt(order.path)).length === 0) return undefined
+      if (listMissingArguments(order, services.catalogue.commandAt(order.path)).length === 0) return undefined
 
       await savePending(waitingFor('form', order, services), services)
       return await this.#open(order)
@@ -91,7 +91,7 @@ export class Forms {
 
     const refused = new Refused(first.code, first.values, { others })
     const refusalTexts = command.text[order.language].refusals
-    return errorOf(this.#services.words[order.language], refusalTexts, refused).fields ?? {}
+    return toMessageError(this.#services.words[order.language], refusalTexts, refused).fields ?? {}
   }
 
   /** Values for a field from the live cluster; none for people who may not run the command. */
@@ -129,12 +129,12 @@ export class Forms {
 
     const { pools } = await requesterRights(order, this.#services)
     const live = command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
-    const fields = await form(command, values, language, live)
+    const fields = await buildFormFields(command, values, language, live)
 
     return {
       card,
       title: formTitle(order, this.#services),
-      text: describeMissing(order, missing(order, command), this.#services),
+      text: describeMissing(order, listMissingArguments(order, command), this.#services),
       fields,
       language,
       completes: fields.filter((field) => field.type === 'text' && isCompleted(command, field)).map(({ name }) => name),

@@ -19,7 +19,7 @@ export function usageCell(usedBytes: number, totalBytes: number): Cell {
   return { text, short, percent: percentOf(usedBytes, totalBytes) }
 }
 
-export const fieldOf = (name: string, { text, ...mark }: Cell): Field => ({ name, value: text, ...mark })
+export const cellToField = (name: string, { text, ...mark }: Cell): Field => ({ name, value: text, ...mark })
 
 export const asDetail = (field: Field): Field => ({ ...field, weight: 'detail' })
 

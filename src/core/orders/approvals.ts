@@ -106,7 +106,7 @@ export async function askForApproval(
   await showChange(order, { ...question, actions: [...question.actions, cancel] }, CardStage.waiting, services)
 
   const cards: ApprovalCard[] = [{ order, title: plan.title }]
-  for (const copy of copiesOf(pending, services)) {
+  for (const copy of listCopies(pending, services)) {
     const translated = await planInLanguageOf(copy, order, plan, services)
     await showChange(copy, approvalQuestion(pending, copy, translated, services), CardStage.waiting, services)
     cards.push({ order: copy, title: translated.title })
@@ -157,7 +157,7 @@ function approvalText(
  * The order as it is shown in the cluster's other channels, in each channel's language. The key depends on the plan: when
  * the plan changes, people get a new card, and the old one stays as it was closed.
  */
-export function copiesOf({ order, plan }: PendingOrder, services: DispatchServices): Order[] {
+export function listCopies({ order, plan }: PendingOrder, services: DispatchServices): Order[] {
   const { thread: _thread, ...withoutThread } = order
   return otherChannels(order, services).map((target) => ({
     ...withoutThread,
@@ -191,7 +191,7 @@ export async function closeCopies(
   const hasCopies = pending.kind === 'approve' && !pending.solo
   if (!hasCopies) return
 
-  for (const copy of copiesOf(pending, services)) {
+  for (const copy of listCopies(pending, services)) {
     await showChange(copy, messageIn(services.words[copy.language]), CardStage.decided, services)
   }
 }

@@ -16,7 +16,7 @@ import { requireSameGuests } from '../guests/guest-identity.ts'
 import { bindToSeenGuests, readPlannedGuests } from '../guests/order-guests.ts'
 import type { Locale } from '../language.ts'
 import type { Field, Message } from '../message.ts'
-import { convert, missing } from '../parsing/parse.ts'
+import { convertArguments, listMissingArguments } from '../parsing/parse.ts'
 import { askToConfirm } from './approvals.ts'
 import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from './order.ts'
 import { auditOrder, planForReaders, planHash, withProgress } from './planning.ts'
@@ -31,11 +31,11 @@ import { refuseUnseenApproval } from './unseen-approval.ts'
  */
 export async function executeOrder(order: Order, services: DispatchServices): Promise<void> {
   const command = services.catalogue.commandAt(order.path)
-  const missingNames = missing(order, command)
+  const missingNames = listMissingArguments(order, command)
   if (missingNames.length > 0) return askForArguments(order, missingNames, services)
 
   // Converting the values refuses wrong ones before the cluster is read.
-  convert(order, command)
+  convertArguments(order, command)
 
   const located = await locateOrder(order, services)
   const planned = await withProgress(located, services, () => planForReaders(located, services))

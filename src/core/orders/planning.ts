@@ -7,7 +7,7 @@ import type { DispatchServices } from '../events.ts'
 import { withCurrentGuests } from '../guests/current-guests.ts'
 import { retryWithCurrentNames } from '../guests/renamed-guests.ts'
 import { fill } from '../language.ts'
-import { convert } from '../parsing/parse.ts'
+import { convertArguments } from '../parsing/parse.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import type { Order } from './order.ts'
 import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
@@ -30,7 +30,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
     // Lists show the requester's pools only. Other commands see all guests, to notice whom they would affect.
     const visibleCluster = proxmox && command.pools === 'shown' ? limitToPools(proxmox, pools) : proxmox
     return command.plan({
-      args: convert(order, command),
+      args: convertArguments(order, command),
       // A command that concerns no cluster gets no client, and uses none.
       proxmox: visibleCluster as ProxmoxPort,
       cluster,

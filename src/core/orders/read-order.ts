@@ -40,7 +40,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   if (needsCluster && chosenCluster === undefined) throw await askForCluster(shortTitle(text), typed, services)
 
   const order: Order = {
-    card: cardOf(typed, services),
+    card: answerCardKey(typed, services),
     path,
     values,
     line: text,
@@ -56,11 +56,11 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
 }
 
 /** The key of the card that answers an event; the same when the event is delivered again. */
-export const cardOf = ({ event }: Pick<TypedLine, 'event'>, { hash }: Pick<DispatchServices, 'hash'>): string =>
+export const answerCardKey = ({ event }: Pick<TypedLine, 'event'>, { hash }: Pick<DispatchServices, 'hash'>): string =>
   `c-${hash(event)}`
 
 /** Language and time zone of a person: what they set, then the configuration, then the platform, then the channel. */
-export async function localeOf(
+export async function readLocale(
   { identity, target, locales }: { identity: Identity; target: Target; locales: readonly string[] },
   { access, preferences, channels, defaultTz }: DispatchServices,
 ): Promise<Locale> {
@@ -71,8 +71,8 @@ export async function localeOf(
 }
 
 /** How to answer a line: in the language that it is written in, if its words tell, else in the person's. */
-export async function localeOfLine(typed: TypedLine, services: DispatchServices): Promise<Locale> {
-  const locale = await localeOf(typed, services)
+export async function readLocaleForLine(typed: TypedLine, services: DispatchServices): Promise<Locale> {
+  const locale = await readLocale(typed, services)
   return { ...locale, language: languageOfLine(typed.text, services.catalogue) ?? locale.language }
 }
 

@@ -20,7 +20,7 @@ export { longestLine, type Token, tokenize } from './tokenize.ts'
 export function assignArguments(tokens: readonly Token[], command: Command): GivenArguments {
   const { given, faults } = readArguments(tokens, command)
 
-  // A form may still ask for what is missing, and `convert` checks the values.
+  // A form may still ask for what is missing, and `convertArguments` checks the values.
   if (faults.length === 0) return given
 
   // An argument with a mistyped name was given, so it is not reported as missing too.
@@ -38,7 +38,7 @@ export const readArguments = (tokens: readonly Token[], command: Command): ReadA
 type WithValues = Pick<GivenArguments, 'values'>
 
 /** Required arguments without a value, those included that others make necessary. */
-export function missing(given: WithValues, command: Command): string[] {
+export function listMissingArguments(given: WithValues, command: Command): string[] {
   const required = command.dependentArguments?.(given.values).required ?? []
   return Object.entries(command.args.shape)
     .filter(([name, schema]) => required.includes(name) || describeArg(schema as z.ZodType).required)
@@ -47,7 +47,7 @@ export function missing(given: WithValues, command: Command): string[] {
 }
 
 const missingFaults = (given: WithValues, command: Command): Refused[] =>
-  missing(given, command).map((arg) => new Refused('missing-argument', { arg }))
+  listMissingArguments(given, command).map((arg) => new Refused('missing-argument', { arg }))
 
 function valueFaults({ values }: WithValues, command: Command): Refused[] {
   return Object.entries(values).flatMap(([arg, given]) => {
@@ -85,7 +85,7 @@ export const argumentFaults = (given: WithValues, command: Command): Refused[] =
  * Turns typed text into values.
  * @throws Refused `bad-argument`, `missing-argument`, all faults at once
  */
-export function convert(given: WithValues, command: Command): Record<string, unknown> {
+export function convertArguments(given: WithValues, command: Command): Record<string, unknown> {
   refuseAll(argumentFaults(given, command))
   return z.strictObject(command.args.shape).parse(given.values)
 }

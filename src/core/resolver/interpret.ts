@@ -7,9 +7,9 @@ import { byNeed } from '../help/everyday.ts'
 import type { Language } from '../language.ts'
 import { isGrammar } from './lexicon.ts'
 import { leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
-import { emptyInventory, indexOf } from './phrase-index.ts'
+import { emptyInventory, getPhraseIndex } from './phrase-index.ts'
 import { isLoneVerb, isRequested } from './requested.ts'
-import { languageOf, readSentence, type Sentence } from './sentence.ts'
+import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
 import type { Inventory } from './things.ts'
 import { isVague } from './weights.ts'
 import { isTooLong, isUnknown, type Word } from './words.ts'
@@ -67,7 +67,7 @@ const margins = { read: 0.15, change: 0.005 }
 export function interpret(text: string, catalogue: Catalogue, inventory?: Inventory): Interpretation {
   if (isTooLong(text)) return { verdict: 'nothing', readings: [], hasUnknownWords: true }
 
-  const index = indexOf(catalogue)
+  const index = getPhraseIndex(catalogue)
   const { lexicon } = index
   const names = inventory ?? emptyInventory
   const sentence = readSentence(text, lexicon, names)
@@ -111,7 +111,9 @@ function judge(first: Reading | undefined, matches: Match[], allowed: Match[], s
 
 /** The language of a line that is no exact command, where its words tell. */
 export const detectLanguage = (text: string, catalogue: Catalogue): Language | undefined =>
-  isTooLong(text) ? undefined : languageOf(readSentence(text, indexOf(catalogue).lexicon, emptyInventory))
+  isTooLong(text)
+    ? undefined
+    : detectSentenceLanguage(readSentence(text, getPhraseIndex(catalogue).lexicon, emptyInventory))
 
 function toSearchTerms({ term, form, thing }: Word): string[] {
   const query = [term]

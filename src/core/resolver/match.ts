@@ -1,7 +1,7 @@
 /** Compares a sentence with one phrase. */
 import type { Catalogue, Entry } from '../catalogue.ts'
 import { Refused } from '../errors.ts'
-import { assignArguments, missing, tokenize } from '../parsing/parse.ts'
+import { assignArguments, listMissingArguments, tokenize } from '../parsing/parse.ts'
 import { ArgumentFiller, type FillContext } from './fill-arguments.ts'
 import { isGrammar } from './lexicon.ts'
 import type { Pattern, PhraseIndex } from './phrase-index.ts'
@@ -221,7 +221,7 @@ function scoreCompleteness(match: UnscoredMatch, { isHowTo }: Sentence): number 
 
   const isRead = entry.command.risk === 'reads' && !entry.command.phrases?.isChange
   if (isRead && isHowTo) factor *= factors.readAsHowTo
-  const isIncomplete = emptyPlaces.length > 0 || missing({ values }, entry.command).length > 0
+  const isIncomplete = emptyPlaces.length > 0 || listMissingArguments({ values }, entry.command).length > 0
   if (isRead && isIncomplete) factor *= factors.incompleteRead
 
   const isWordAsStorage = (word: Word): boolean =>

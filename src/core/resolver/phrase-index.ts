@@ -137,7 +137,7 @@ function expand(text: string): string[] {
 const indexes = new WeakMap<Catalogue, PhraseIndex>()
 
 /** The index is built when the first inexact line arrives, so that workers never pay for it. */
-export function indexOf(catalogue: Catalogue): PhraseIndex {
+export function getPhraseIndex(catalogue: Catalogue): PhraseIndex {
   const index = indexes.get(catalogue) ?? new PhraseIndex(catalogue)
   indexes.set(catalogue, index)
   return index

@@ -8,7 +8,7 @@ import type { Order } from '../orders/order.ts'
 import { planOrder } from '../orders/planning.ts'
 import { readOrder } from '../orders/read-order.ts'
 import { limitToPools, locateOrder, requesterRights } from '../orders/rights.ts'
-import { convert, missing } from '../parsing/parse.ts'
+import { convertArguments, listMissingArguments } from '../parsing/parse.ts'
 import type { Reading } from './interpret.ts'
 import type { Inventory } from './things.ts'
 
@@ -56,9 +56,9 @@ export async function preview(reading: Reading, asking: Asking): Promise<Preview
 
   try {
     const order = await orderOf(reading.line, asking)
-    if (missing(order, command).length > 0) return { reading, kind: 'form', order, title: summary }
+    if (listMissingArguments(order, command).length > 0) return { reading, kind: 'form', order, title: summary }
 
-    convert(order, command)
+    convertArguments(order, command)
     if (!isSafeToPlan(reading)) return { reading, kind: 'ready', order, title: summary }
 
     const located = await locateOrder(order, services)

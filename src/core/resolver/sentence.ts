@@ -87,7 +87,7 @@ function nextStance(stance: Stance, { term, form }: Word): Stance {
 }
 
 /** The language with more words in the sentence. Undefined if no word belongs to only one, as in `restart web`. */
-export function languageOf({ words }: Sentence): Language | undefined {
+export function detectSentenceLanguage({ words }: Sentence): Language | undefined {
   const countOf = (language: Language): number =>
     words.filter((word) => word.language === language && !word.thing && !word.isCorrected).length
 

@@ -4,7 +4,7 @@ import { Refused, type Unavailable } from '../../core/errors.ts'
 import { fill } from '../../core/language.ts'
 import type { Message, State } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
-import { errorOf, fixButtons, withCommands } from '../../core/refusal.ts'
+import { fixButtons, toMessageError, withCommands } from '../../core/refusal.ts'
 import type { WorkerWords } from '../../core/worker.ts'
 import { attemptsAllowed, type JobState } from './job-state.ts'
 import type { RunCard } from './run-card.ts'
@@ -27,7 +27,7 @@ interface About {
 }
 
 /** The card of a job in each state. */
-export function cardOf(state: ShownState, about: About): Card {
+export function buildJobCard(state: ShownState, about: About): Card {
   const { record, card, words } = about
   const { say, actions } = words
   const left = { name: say.left, value: about.left }
@@ -107,7 +107,7 @@ export const waitingForVersionCard = (record: JobRecord, { say, actions }: Words
 function explainError(error: Refused | Unavailable, about: About) {
   const { record, catalogue, words } = about
   const context = { job: record.id, command: record.path, line: record.path }
-  return withCommands(errorOf(words, refusalsOf(about), error, context), catalogue)
+  return withCommands(toMessageError(words, refusalsOf(about), error, context), catalogue)
 }
 
 /** Also those of the command, which may refuse the job when it plans it again. */
@@ -117,7 +117,7 @@ const refusalsOf = ({ record, card, catalogue }: About) => ({
 })
 
 /** What lists of jobs show of a job in this state. */
-export function viewOf(state: ShownState, now: number): View {
+export function buildJobView(state: ShownState, now: number): View {
   switch (state.name) {
     case 'waiting-for-root':
       return { state: 'queued' }

@@ -2,7 +2,7 @@ import { LostJob } from '../../core/errors.ts'
 import { notifyOfResult } from '../../core/orders/notify.ts'
 import type { Identity } from '../../core/roles.ts'
 import { watchReconnect } from '../store/data-loss.ts'
-import { cardOf, viewOf } from './job-card.ts'
+import { buildJobCard, buildJobView } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
 import type { EndState, JobState } from './job-state.ts'
 import type { Run } from './run.ts'
@@ -89,7 +89,7 @@ async function auditEnd(
 
 /** Shows a state on the job's card and in lists of jobs. */
 export async function showState(
-  state: Parameters<typeof cardOf>[0],
+  state: Parameters<typeof buildJobCard>[0],
   run: Run,
   { catalogue, ports }: Pick<Parts, 'catalogue' | 'ports'>,
   { left = '', by }: { left?: string; by?: Identity | undefined } = {},
@@ -99,7 +99,7 @@ export async function showState(
   const cancelledBy = by === undefined ? words.say.unknown : ports.nameOf(by)
 
   card.end()
-  const shown = cardOf(state, {
+  const shown = buildJobCard(state, {
     record,
     card,
     catalogue,
@@ -116,7 +116,7 @@ export async function showState(
   }
 
   const progress = card.progress && { progress: card.progress }
-  const view = { ...progress, ...viewOf(state, ports.now()) }
+  const view = { ...progress, ...buildJobView(state, ports.now()) }
   const { endedAt, ...outcome } = view
   const hasReconnected = watchReconnect(ports.runs.redis)
 

@@ -2,12 +2,12 @@ import { Refused, type Unavailable } from '../../core/errors.ts'
 import { fill } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { mapParallel } from '../../core/parallel.ts'
-import { errorOf } from '../../core/refusal.ts'
+import { toMessageError } from '../../core/refusal.ts'
 import {
   type JobRequest,
   type Outcome,
   type PartResult,
-  partOf,
+  partJobId,
   type RunContext,
   type WorkerWords,
 } from '../../core/worker.ts'
@@ -75,7 +75,7 @@ async function tryPart(
     const error = ports.explain(thrown)
     if (!error || !concernsOnePart(error)) throw thrown
     const { refusals } = worker.text[record.language] as WorkerWords
-    return { error: errorOf(context.words, refusals, error, { job: record.id, command: record.path }) }
+    return { error: toMessageError(context.words, refusals, error, { job: record.id, command: record.path }) }
   }
 }
 
@@ -89,7 +89,7 @@ function contextOfPart({ record, contextFor }: Parent, n: number, request: JobRe
   const inPart = (name: string) => `${n}/${name}`
   return {
     ...context,
-    job: { ...context.job, id: partOf(record.id, n) },
+    job: { ...context.job, id: partJobId(record.id, n) },
     step: (name, work, round) => context.step(inPart(name), work, round),
     effect: (name, look, round) => context.effect(inPart(name), look, round),
     change: (name, look, round) => context.change(inPart(name), look, round),

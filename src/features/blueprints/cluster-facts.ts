@@ -1,6 +1,6 @@
 import { type HaSite, readHa } from '../../cluster/guests/ha-state.ts'
 import { readStartFacts, type StartFacts } from '../../cluster/ha/prediction/start-facts.ts'
-import { type Lun, lookAtLun } from '../../cluster/storage/lun.ts'
+import { inspectLun, type Lun } from '../../cluster/storage/lun.ts'
 import { readConfigs, withoutOfflineNodes } from '../../cluster/storage/storage-users.ts'
 import { Refused } from '../../core/errors.ts'
 import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig, Version } from '../../proxmox/port.ts'
@@ -102,7 +102,7 @@ async function readLuns(proxmox: Proxmox, blueprint: Blueprint, { ha, storages }
     const node = ha.nodes.find(({ name, status }) => status === 'online' && (nodes?.includes(name) ?? true))?.name
     if (isThere(id) || base === undefined || vg === undefined || node === undefined) return []
     if (!isThere(base.slice(0, base.indexOf(':')))) return []
-    const lun = await lookAtLun(proxmox, { base, vg, node, signal }).catch((error: unknown) => {
+    const lun = await inspectLun(proxmox, { base, vg, node, signal }).catch((error: unknown) => {
       if (error instanceof Refused) return error
       throw error
     })

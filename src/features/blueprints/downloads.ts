@@ -1,5 +1,5 @@
 /** Plans the downloads of a blueprint: the ISOs, templates and disk images that its storages should have. */
-import { contentOf, downloadLine, parseChecksum } from '../../cluster/storage/download.ts'
+import { detectContentType, downloadLine, parseChecksum } from '../../cluster/storage/download.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 import { done, impossible, type Step, type StepTitle, todo } from './step.ts'
@@ -13,7 +13,7 @@ export function downloadSteps(blueprint: Blueprint, current: ClusterFacts): Step
 
 /** The volume id that the file will have, such as `local:iso/debian-12.iso`. */
 export function downloadVolid({ to, name }: Download): string {
-  return `${to}:${contentOf(name)}/${name}`
+  return `${to}:${detectContentType(name)}/${name}`
 }
 
 function planDownload(download: Download, blueprint: Blueprint, current: ClusterFacts): Step {
@@ -28,7 +28,7 @@ function planDownload(download: Download, blueprint: Blueprint, current: Cluster
   if (!existing && !planned) return impossible(title, 'unreadable', { storage })
 
   // The schema only lets file names through whose ending tells their content type.
-  const content = contentOf(name)!
+  const content = detectContentType(name)!
   const allowedContent: readonly string[] = existing?.content ?? planned?.content ?? [content]
   const takesFile = planned?.type !== 'ceph' && allowedContent.includes(content)
   if (!takesFile) return impossible(title, 'not-taken', { storage, content })

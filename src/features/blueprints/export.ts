@@ -1,7 +1,7 @@
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import { isDriversIso, type Preset } from '../../cluster/guests/create/presets.ts'
-import { type HaSite, numberOf } from '../../cluster/guests/ha-state.ts'
-import { affinitiesOf, nodeAffinityOf } from '../../cluster/ha/affinity.ts'
+import { type HaSite, vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import { findNodeAffinity, toAffinities } from '../../cluster/ha/affinity.ts'
 import { networkOf } from '../../cluster/nodes/network/ipv4.ts'
 import { sharingOf } from '../../cluster/storage/storage-features.ts'
 import { contentTypes, storageArgs } from '../../cluster/storage/storage-params.ts'
@@ -104,7 +104,7 @@ function guessPreset(ostype: string | undefined, diskKey: string): Preset | unde
 }
 
 function exportHa(ha: HaSite, omitted: Omitted): Blueprint['ha'] {
-  const affinities = affinitiesOf(ha)
+  const affinities = toAffinities(ha)
   omitted.ha.push(...affinities.resourceAffinities.map(({ name }) => name))
 
   const prefer: Blueprint['ha']['prefer'] = {}
@@ -113,8 +113,8 @@ function exportHa(ha: HaSite, omitted: Omitted): Blueprint['ha'] {
   }
 
   const guests = ha.managed.map(({ sid, state, maxRestart, maxRelocate }) => ({
-    guest: numberOf(sid),
-    prefer: nodeAffinityOf(affinities, sid)?.name,
+    guest: vmidOfSid(sid),
+    prefer: findNodeAffinity(affinities, sid)?.name,
     maxRestart,
     maxRelocate,
     state: states.find((known) => known === state) ?? 'started',

@@ -7,7 +7,7 @@ import {
   type HaChange,
   type ResourceSettings,
   ruleSettings,
-  settingsOf,
+  toResourceSettings,
 } from '../../cluster/ha/changes.ts'
 import { shellCommand } from '../../cluster/ha/describe-changes.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
@@ -62,7 +62,7 @@ function planResource(resource: BlueprintResource, blueprint: Blueprint, current
   const { sid, name } = guest
   const hasRules = current.ha.rules !== undefined
   const existing = current.ha.managed.find((managed) => managed.sid === sid)
-  const before = existing ? settingsOf(existing, hasRules) : null
+  const before = existing ? toResourceSettings(existing, hasRules) : null
 
   // Failback is a setting of the resource since Proxmox VE 9. Before that it belongs to the group.
   const defaults = hasRules ? { failback: true } : {}

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { presets } from '../../cluster/guests/create/presets.ts'
-import { contentOf, parseAddress, parseChecksum } from '../../cluster/storage/download.ts'
+import { detectContentType, parseAddress, parseChecksum } from '../../cluster/storage/download.ts'
 import {
   contentTypes,
   dependentStorageArgs,
@@ -88,7 +88,7 @@ const kinds = {
     }
   },
   /** A file name with a known ending, such as `debian-12.iso`. */
-  file: (text: string) => (/^[-\w.]+$/.test(text) && contentOf(text) ? text : undefined),
+  file: (text: string) => (/^[-\w.]+$/.test(text) && detectContentType(text) ? text : undefined),
   checksum: (text: string) => parseChecksum(text)?.sum,
 } as const
 
@@ -265,6 +265,6 @@ export function crossFaults({ storage, guests, ha }: Blueprint): Cross[] {
 }
 
 /** `3m` → 180. */
-export function secondsOf(duration: string): number {
+export function parseSeconds(duration: string): number {
   return Math.round(parseDurationMs(duration)! / 1000)
 }

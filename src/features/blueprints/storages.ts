@@ -1,6 +1,12 @@
 /** Compares the storages of a blueprint with those of the cluster, and plans the missing ones. */
 import type { Lun } from '../../cluster/storage/lun.ts'
-import { addLine, dataParams, type StorageType, secretOf, storageParams } from '../../cluster/storage/storage-params.ts'
+import {
+  addLine,
+  dataParams,
+  findSecretKind,
+  type StorageType,
+  storageParams,
+} from '../../cluster/storage/storage-params.ts'
 import { formatSize } from '../../core/args.ts'
 import type { StorageConfig } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
@@ -47,7 +53,7 @@ function planNewStorage(wanted: BlueprintStorage, blueprint: Blueprint, current:
 function buildJob(wanted: BlueprintStorage, node: string, lun: Lun | undefined): Job {
   const { id, type, base } = wanted
   const params = storageParams(type, wanted)
-  const payload = { id, type, params, secret: secretOf(type, wanted), node }
+  const payload = { id, type, params, secret: findSecretKind(type, wanted), node }
   const job: Job = {
     worker: 'storage-add',
     payload,

@@ -1,7 +1,7 @@
 import { findClosedNodes, warnOfClosedNode } from '../../cluster/guests/create/closed-nodes.ts'
 import { guestTitle } from '../../cluster/guests/guest.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
-import { affinitiesOf, allowedNodes } from '../../cluster/ha/affinity.ts'
+import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
 import { findStartBlockers } from '../../cluster/ha/prediction/start-blockers.ts'
 import { isInNetwork } from '../../cluster/nodes/network/ipv4.ts'
 import { sharingOf } from '../../cluster/storage/storage-features.ts'
@@ -48,7 +48,7 @@ const stripPort = (address: string): string => address.replace(/:\d+$/, '')
 /** What keeps the existing guests that are to be under HA from starting on other nodes. */
 function startWarnings(blueprint: Blueprint, { ha, configs, startFacts }: ClusterFacts, words: Words): string[] {
   const nodes = ha.nodes.map(({ name }) => name)
-  const affinities = affinitiesOf(ha)
+  const affinities = toAffinities(ha)
   const managed = ha.guests.filter(({ vmid }) => blueprint.ha.guests.some(({ guest }) => guest === vmid))
   return managed.flatMap((guest) => {
     const targets = allowedNodes(affinities, sidOf(guest), nodes)

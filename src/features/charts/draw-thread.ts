@@ -2,9 +2,9 @@ import { createRequire } from 'node:module'
 import { parentPort } from 'node:worker_threads'
 import { Resvg } from '@resvg/resvg-js'
 import { type EChartsCoreOption, init } from 'echarts'
-import { type UsageChart, usageChartOf } from '../../cluster/guests/usage-chart.ts'
-import { type PlatformChart, platformChartOf } from '../course/platform-chart.ts'
-import { chartOf } from '../drills/picture/options.ts'
+import { layOutUsageChart, type UsageChart } from '../../cluster/guests/usage-chart.ts'
+import { layOutPlatformChart, type PlatformChart } from '../course/platform-chart.ts'
+import { layOutDrillChart } from '../drills/picture/options.ts'
 import type { Picture } from '../drills/report/report-picture.ts'
 
 /** The data of a chart. Its options are made in the thread, because they contain functions. */
@@ -23,9 +23,9 @@ const font = {
 }
 
 function layOut(data: Chart): { width: number; height: number; option: EChartsCoreOption } {
-  if (data.kind === 'usage') return usageChartOf(data)
-  if (data.kind === 'platforms') return platformChartOf(data)
-  return chartOf(data)
+  if (data.kind === 'usage') return layOutUsageChart(data)
+  if (data.kind === 'platforms') return layOutPlatformChart(data)
+  return layOutDrillChart(data)
 }
 
 parentPort?.on('message', (data: Chart) => {

@@ -22,7 +22,7 @@ export function draw(chart: Chart, signal?: AbortSignal): Promise<Buffer> {
   return png
 }
 
-export const dataUrlOf = (png: Buffer): string => `data:image/png;base64,${png.toString('base64')}`
+export const toDataUrl = (png: Buffer): string => `data:image/png;base64,${png.toString('base64')}`
 
 async function drawInThread(chart: Chart): Promise<Buffer> {
   clearTimeout(idleTimer)

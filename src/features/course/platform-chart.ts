@@ -10,7 +10,7 @@ export interface PlatformChart {
 const colors = ['#1f6feb', '#b35900', '#1a7f37', '#8250df', '#bf3989', '#57606a']
 
 /** One bar for each platform, made of its weighted scores. */
-export function platformChartOf({ weights, labels }: PlatformChart): {
+export function layOutPlatformChart({ weights, labels }: PlatformChart): {
   width: number
   height: number
   option: EChartsCoreOption

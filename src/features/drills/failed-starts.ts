@@ -1,4 +1,4 @@
-import { numberOf } from '../../cluster/guests/ha-state.ts'
+import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { redact } from '../../core/redact.ts'
 import type { Snapshot } from './job/observe.ts'
 import type { Baseline, DrillContext } from './job/prepare.ts'
@@ -29,13 +29,13 @@ export class FailedStarts {
 
   /** Shows the failure on the card and in its thread. After a crash the same message is edited. */
   async announce({ sid, node, reason }: FailedStart): Promise<void> {
-    const key = `start.${numberOf(sid)}.${node}`
+    const key = `start.${vmidOfSid(sid)}.${node}`
     if (this.#lines.has(key)) return
 
     const { say, says, shows, words } = this.#context
     const name = this.#baseline.impact.predictions.find((prediction) => prediction.sid === sid)?.name
     const title = say('startFailed', { name, sid, node })
-    const text = say('startFailedText', { reason, guest: numberOf(sid) })
+    const text = say('startFailedText', { reason, guest: vmidOfSid(sid) })
     await says(key, { title, state: 'failed', text })
 
     this.#lines.set(key, `${title}: ${text}`)
@@ -50,7 +50,7 @@ export class FailedStarts {
       const hasFailed = exit !== undefined && !/^(?:OK|WARNINGS)/.test(exit)
       if (!isStart || !hasFailed) continue
 
-      const guest = impact.predictions.find(({ sid }) => String(numberOf(sid)) === id && managed.includes(sid))
+      const guest = impact.predictions.find(({ sid }) => String(vmidOfSid(sid)) === id && managed.includes(sid))
       if (guest) await this.announce({ sid: guest.sid, node, reason: redact(exit) })
     }
   }

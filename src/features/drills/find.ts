@@ -1,6 +1,6 @@
 import { Refused } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
-import { type JobView, partOf } from '../../core/worker.ts'
+import { type JobView, partJobId } from '../../core/worker.ts'
 import type { DrillSchedule } from './schedules/schedule.ts'
 
 /** The drill that runs in a cluster, and its job. A job that validates a blueprint runs several drills, each with its own id. */
@@ -13,7 +13,7 @@ export async function findRunningDrill(
   const job = running.find(({ worker }) => worker === 'drill' || worker === 'blueprint-validate')
   if (!job) return undefined
 
-  const id = job.worker === 'drill' ? job.id : partOf(job.id, job.progress?.step ?? 1)
+  const id = job.worker === 'drill' ? job.id : partJobId(job.id, job.progress?.step ?? 1)
   return { job, id }
 }
 

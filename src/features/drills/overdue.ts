@@ -1,5 +1,5 @@
 import { readHa } from '../../cluster/guests/ha-state.ts'
-import { affinitiesOf, type HaConfiguration } from '../../cluster/ha/affinity.ts'
+import { type HaConfiguration, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { DrillKind } from '../../cluster/ha/prediction/impact.ts'
 import { fill } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
@@ -44,7 +44,7 @@ export function findProvenGroups(
   reports: readonly DrillReport[],
   { nowSeconds, withinSeconds }: { nowSeconds: number; withinSeconds: number },
 ): ProvenGroup[] {
-  const { nodeAffinities, resourceAffinities } = affinitiesOf(site)
+  const { nodeAffinities, resourceAffinities } = toAffinities(site)
   const started = site.managed.filter(({ state }) => state === 'started').map(({ sid }) => sid)
   const rules = [...nodeAffinities, ...resourceAffinities].filter(({ disabled }) => !disabled)
   const withoutRule = started.filter((sid) => !rules.some(({ sids }) => sids.includes(sid)))

@@ -1,7 +1,7 @@
 import { type CephLoss, readCephLoss } from '../../cluster/ceph/loss.ts'
-import { readSite, type SiteLook } from '../../cluster/guests/prediction.ts'
+import { readSite, type SiteFacts } from '../../cluster/guests/prediction.ts'
 import { modelCluster } from '../../cluster/ha/cluster-model.ts'
-import { type Impact, impactOf } from '../../cluster/ha/prediction/impact.ts'
+import { type Impact, predictNodeLoss } from '../../cluster/ha/prediction/impact.ts'
 import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
 import type { DrillMeans } from '../../cluster/nodes/power-device.ts'
 import { readCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
@@ -21,7 +21,7 @@ export interface DrillPlan {
 
 /** What the prediction and the checks are made from. */
 interface DrillFacts extends Surroundings {
-  look: SiteLook
+  look: SiteFacts
   cephLoss: CephLoss
   means: DrillMeans
   hasWakeAddress: boolean
@@ -53,7 +53,7 @@ export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
     return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
   }
 
-  const impact = impactOf(site, { node, kind })
+  const impact = predictNodeLoss(site, { node, kind })
   const checks = checkNodeFault({ ...common, kind, impact, expectsNothing })
   return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
 }

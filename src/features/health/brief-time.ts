@@ -1,4 +1,4 @@
-import { cronOf } from '../../core/cron.ts'
+import { parseSchedule } from '../../core/cron.ts'
 import { normalizeCalendarEvent } from '../../core/parsing/values/times.ts'
 import { nextTime } from '../../engine/store/queues.ts'
 import type { Brief } from './health-store.ts'
@@ -9,7 +9,7 @@ export function parseBriefTime(text: string): string | undefined {
   const ofCalendarEvent = hour && `${Number(minute)} ${Number(hour)} * * ${days.replaceAll('..', '-')}`
   const isValid = (cronPattern = ''): boolean =>
     /^\d+ \d+ /.test(cronPattern) && nextBriefMs({ cronPattern, tz: 'UTC' }) !== undefined
-  return [ofCalendarEvent, cronOf(text)].find(isValid)
+  return [ofCalendarEvent, parseSchedule(text)].find(isValid)
 }
 
 /** BullMQ goes by the real clock, also in the lab. */

@@ -7,7 +7,7 @@ import { requireRole } from '../../core/orders/rights.ts'
 import { holds } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
 import { moment } from '../../core/time.ts'
-import { type Reader, readerOf } from './cards/incident-lines.ts'
+import { createReader, type Reader } from './cards/incident-lines.ts'
 import type { Incident, PersonAction } from './incidents.ts'
 
 type Context = Pick<PlanContext<unknown, CommandWords>, 'asker' | 'channel' | 'cluster' | 'path' | 'services'>
@@ -96,7 +96,7 @@ export async function changeIncident(
   if (result.done) return result.incident
   if (result.why === 'unknown') throw new Refused('unknown-incident', { given: id })
 
-  const { nameOf } = readerOf(words, access, locale)
+  const { nameOf } = createReader(words, access, locale)
   const formatTime = (at: string) => moment(Date.parse(at), locale)
   const { ack, resolved, lastAt } = result.incident
   if (result.why === 'acknowledged' && ack) {

@@ -3,7 +3,7 @@ import type { Outbox } from '../../core/cards/outbox.ts'
 import type { Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import { applyAction, recordNotification } from './actions.ts'
-import { incidentOf, type Post, postIncident } from './cards/post-incident.ts'
+import { type Post, parseIncidentId, postIncident } from './cards/post-incident.ts'
 import type { IncidentStore } from './incident-store.ts'
 import type { ActionResult, Incident, Incidents, Notification, PersonAction } from './incidents.ts'
 
@@ -45,7 +45,7 @@ export class IncidentService implements Incidents {
   }
 
   async ofCard(card: string): Promise<Incident | undefined> {
-    const id = incidentOf(card)
+    const id = parseIncidentId(card)
     return id === undefined ? undefined : this.get(id)
   }
 

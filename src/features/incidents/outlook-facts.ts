@@ -1,7 +1,7 @@
 import { type HaSite, sidOf } from '../../cluster/guests/ha-state.ts'
-import { affinitiesOf, allowedNodes } from '../../cluster/ha/affinity.ts'
+import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/outlook.ts'
-import { type Intake, intakeOf } from '../../cluster/ha/receiving-nodes.ts'
+import { type Intake, judgeIntake } from '../../cluster/ha/receiving-nodes.ts'
 import type { Incident } from './incidents.ts'
 import { isOutage } from './outage.ts'
 
@@ -57,7 +57,9 @@ export function outlookGuest(
 /** Whether the rules of the guest allow other nodes that are online, but none that may receive it. */
 function waitsForMaintenance(site: HaSite, guest: Guest): boolean {
   const others = site.nodes.map(({ name }) => name).filter((name) => name !== guest.node)
-  const intakes: Intake[] = allowedNodes(affinitiesOf(site), sidOf(guest), others).map((name) => intakeOf(site, name))
+  const intakes: Intake[] = allowedNodes(toAffinities(site), sidOf(guest), others).map((name) =>
+    judgeIntake(site, name),
+  )
   return intakes.includes('maintenance') && !intakes.includes('open')
 }
 

@@ -152,7 +152,7 @@ interface LossOptions {
 }
 
 /** The events to expect from a predicted failure. */
-export function changesOf({ node, kind, predictions }: Impact, options: LossOptions = {}): ExpectedChange[] {
+export function expectNodeLoss({ node, kind, predictions }: Impact, options: LossOptions = {}): ExpectedChange[] {
   const { storages = [], staysOff = false, isOnlyWayIn = false } = options
   if (kind === 'storage') return [{ kinds: ['storage.lost', 'storage.back'], nodes: [node], storages }]
 
@@ -170,4 +170,4 @@ export function changesOf({ node, kind, predictions }: Impact, options: LossOpti
 }
 
 /** The events to expect when guests are migrated. A failed migration is not expected. */
-export const movesOf = (guests: readonly string[]): ExpectedChange[] => [{ kinds: ['guest.moved'], guests }]
+export const expectMoves = (guests: readonly string[]): ExpectedChange[] => [{ kinds: ['guest.moved'], guests }]

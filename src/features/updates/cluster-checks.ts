@@ -1,6 +1,6 @@
 /** What must be true of a cluster before one of its nodes goes down for an update. */
 import { readCephLoss, requireSafeLoss } from '../../cluster/ceph/loss.ts'
-import { numberOf } from '../../cluster/guests/ha-state.ts'
+import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { findObjections, findQuorumObjections, isUnsettled } from '../../cluster/ha/node-stop.ts'
 import type { Voters } from '../../cluster/ha/quorum.ts'
 import { readVoters } from '../../cluster/ha/voters.ts'
@@ -23,8 +23,8 @@ export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[],
     // The drain finds the guests that no node may receive.
     const objections = findObjections(node, { voters, cephLoss, services, predictions: [] })
     if (objections.includes('ha-unsettled')) {
-      const { sid, state } = services.filter(isUnsettled).sort((a, b) => numberOf(a.sid) - numberOf(b.sid))[0]!
-      throw new Refused('update-ha-guest', { guest: numberOf(sid), state })
+      const { sid, state } = services.filter(isUnsettled).sort((a, b) => vmidOfSid(a.sid) - vmidOfSid(b.sid))[0]!
+      throw new Refused('update-ha-guest', { guest: vmidOfSid(sid), state })
     }
     if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, language)
     if (objections.includes('ceph-degraded')) throw new Refused('update-ceph-degraded')

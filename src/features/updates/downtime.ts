@@ -1,6 +1,6 @@
 /** Measures from the tasks of Proxmox for how long guests did not run. The boot of their operating system comes on top. */
 
-import { numberOf } from '../../cluster/guests/ha-state.ts'
+import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { formatDuration } from '../../core/time.ts'
 import type { Proxmox, Task } from '../../proxmox/port.ts'
@@ -23,7 +23,7 @@ export async function measureDowntimes(
   )
   const tasks = lists.flat().sort((a, b) => a.starttime - b.starttime)
   return requestEach(guests, async ({ sid, name }): Promise<Downtime> => {
-    const own = tasks.filter(({ id }) => id === String(numberOf(sid)))
+    const own = tasks.filter(({ id }) => id === String(vmidOfSid(sid)))
     const periodsMs = await readPeriodsMs(proxmox, own)
     const totalMs = periodsMs.reduce((sum, ms) => sum + ms, 0)
     return { sid, name, downtimeMs: periodsMs.length === 0 || Number.isNaN(totalMs) ? 'unknown' : totalMs }

@@ -1,7 +1,7 @@
 /** Where the guests of a node are during its update. Stopped guests stay, since a reboot does not interrupt them. */
 
 import { runTask, taskType } from '../../cluster/guests/guest-job.ts'
-import { kindOfSid, numberOf, sidOf } from '../../cluster/guests/ha-state.ts'
+import { kindOfSid, sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { type MigrationFacts, readMigrationFacts } from '../../cluster/guests/migration.ts'
 import { type Drain, planDrain, type Stay } from '../../cluster/ha/drain.ts'
 import { findDrainedGuests, planReturn } from '../../cluster/ha/drain-return.ts'
@@ -140,7 +140,7 @@ async function findNotRunning(
 export function waitUntilRunning(context: UpdateContext, guests: readonly NamedGuest[]): Promise<void> {
   return waitToPass(context, startsWithinMs, async () => {
     const down = await findNotRunning(context.proxmox, guests, () => true)
-    if (down[0]) throw new Refused('update-guests-down', { guests: listGuests(down), guest: numberOf(down[0].sid) })
+    if (down[0]) throw new Refused('update-guests-down', { guests: listGuests(down), guest: vmidOfSid(down[0].sid) })
   })
 }
 
@@ -155,7 +155,7 @@ export function waitUntilBack(context: UpdateContext, node: string, guests: read
     await until(hasHaFinished, { everyMs: 3000, withinMs: movedWithinMs })
     const away = await findNotRunning(proxmox, guests, (guest) => guest.node === node)
     if (away[0])
-      throw new Refused('update-guests-away', { node, guests: listGuests(away), guest: numberOf(away[0].sid) })
+      throw new Refused('update-guests-away', { node, guests: listGuests(away), guest: vmidOfSid(away[0].sid) })
   })
 }
 
@@ -179,7 +179,7 @@ export async function restartGuests(
     )
   })
   for (const [i, { sid }] of stopped.entries()) {
-    const guest = { node, kind: kindOfSid(sid), vmid: numberOf(sid) }
+    const guest = { node, kind: kindOfSid(sid), vmid: vmidOfSid(sid) }
     await runTask(context, 'start', {
       guest,
       round: i + 1,

@@ -128,11 +128,11 @@ function compareHaState(name: string, old: NodeState, node: NodeState, collector
 
   if (old.ha === 'fence') {
     node.wasOnline = true
-    report('node.fenced', plannedOf(node))
+    report('node.fenced', plannedFlag(node))
   }
   if (node.ha === 'fence') {
     node.isFencingReported = true
-    report('node.fencing', plannedOf(node))
+    report('node.fencing', plannedFlag(node))
   }
 
   if (node.ha === 'maintenance') report('maintenance.on')
@@ -148,12 +148,12 @@ export function inferFencing(name: string, nodes: Draft<NodeState>, collector: E
   if (!node || node.isFencingReported) return
   nodes.set(name, { ...node, isFencingReported: true })
 
-  const details = { node: name, ...plannedOf(node), values: { inferred: 1 } }
+  const details = { node: name, ...plannedFlag(node), values: { inferred: 1 } }
   collector.report('node.fencing', name, details, collector.managerTime)
   collector.report('node.fenced', name, details, collector.managerTime)
 }
 
-export const plannedOf = (node: Pick<NodeState, 'planned'> | undefined): { planned?: true } =>
+export const plannedFlag = (node: Pick<NodeState, 'planned'> | undefined): { planned?: true } =>
   node?.planned ? { planned: true } : {}
 
 /** Reports LRMs that are dead or lost their lock although their node is online, and those that work again. */

@@ -3,7 +3,7 @@ import type { ManagedService } from '../../proxmox/port.ts'
 import { type Draft, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { explainNodeChange, type ServiceChange, sourceOf } from './node-changes.ts'
-import { inferFencing, plannedOf } from './nodes.ts'
+import { inferFencing, plannedFlag } from './nodes.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { NodeState, ServiceState, WatchState } from './state.ts'
 import { canGetStuck } from './stuck.ts'
@@ -99,7 +99,7 @@ function compareService(change: ServiceChange, collector: EventCollector): Servi
   if (now.state === 'recovery') {
     next.noTargetCount = Math.min((old.noTargetCount ?? 0) + 1, noTargetSnapshots)
     const isNew = next.noTargetCount === noTargetSnapshots && old.noTargetCount !== noTargetSnapshots
-    if (isNew) report('guest.no-target', plannedOf(sourceOf(change)))
+    if (isNew) report('guest.no-target', plannedFlag(sourceOf(change)))
   }
   return next
 }
@@ -136,13 +136,13 @@ function reportNodeChange(
 
   if (old.node !== undefined && old.node !== now.node) inferFencing(old.node, nodes, collector)
   const source = sourceOf(change)
-  report('guest.recovered', { ...route, ...plannedOf(source) })
+  report('guest.recovered', { ...route, ...plannedFlag(source) })
 
   if (!runningStates.has(now.state)) return
   next.recovery ??= {
     downAt: source?.lostAt ?? collector.now,
     uncertaintyMs: source?.lostUncertaintyMs ?? snapshot.gapMs,
-    ...plannedOf(source),
+    ...plannedFlag(source),
   }
 }
 

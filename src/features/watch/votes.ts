@@ -1,4 +1,4 @@
-import { quorumOf } from '../../cluster/ha/quorum.ts'
+import { computeQuorum } from '../../cluster/ha/quorum.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { VotesState, WatchState } from './state.ts'
@@ -20,7 +20,7 @@ export function compareVotes(before: WatchState, snapshot: ClusterSnapshot, coll
 /** The margin is the number of nodes that may still fail before the cluster loses quorum. */
 function compareMargin(next: VotesState, snapshot: ClusterSnapshot, collector: EventCollector): void {
   const members = snapshot.status?.members ?? []
-  const { margin, present, needed, expected } = quorumOf({ quorate: true, members, votes: next.votes ?? [] })
+  const { margin, present, needed, expected } = computeQuorum({ quorate: true, members, votes: next.votes ?? [] })
 
   // The votes of a QDevice are in no reply, so with one the margin is not known.
   if (margin === undefined || next.qdevice !== undefined) return

@@ -2,14 +2,14 @@ import { REST } from 'discord.js'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { characters, definitions, mostCharacters } from '../../../src/chat/discord/definitions.ts'
-import { completedLine, lineOf, pathOf } from '../../../src/chat/discord/line.ts'
+import { completedLine, formatLine, pathOf } from '../../../src/chat/discord/line.ts'
 import { modal, submittedValues } from '../../../src/chat/discord/modal.ts'
 import { register } from '../../../src/chat/discord/register.ts'
 import { arg } from '../../../src/core/args.ts'
 import { Catalogue } from '../../../src/core/catalogue.ts'
 import { answer, type Command, defineCommand } from '../../../src/core/command.ts'
 import type { FormField } from '../../../src/core/message.ts'
-import { assignArguments, convert, tokenize } from '../../../src/core/parsing/parse.ts'
+import { assignArguments, convertArguments, tokenize } from '../../../src/core/parsing/parse.ts'
 import { modalProblems } from '../../stand-ins/discord/answer-rules.ts'
 import { commandProblems } from '../../stand-ins/discord/command-rules.ts'
 import { type DiscordStandIn, startDiscord } from '../../stand-ins/discord/index.ts'
@@ -162,10 +162,10 @@ describe('a line', () => {
   test.each(['web1', 'a b', `it's "so"`, 'local:iso/x.iso', 'a="b"', '“x”', 'ñandú', 'a\nb', '--force', '«»'])(
     'says %j so that it is read as that',
     (value) => {
-      const line = lineOf('vm create', { name: value, empty: '' })
+      const line = formatLine('vm create', { name: value, empty: '' })
       const given = assignArguments(tokenize(line).slice(2), { args: z.object({ name: arg.text() }) } as never)
       expect(given.values).toEqual({ name: value })
-      expect(convert(given, { args: z.object({ name: arg.text() }) } as never)).toEqual({ name: value })
+      expect(convertArguments(given, { args: z.object({ name: arg.text() }) } as never)).toEqual({ name: value })
     },
   )
 

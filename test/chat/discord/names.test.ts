@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { definitions } from '../../../src/chat/discord/definitions.ts'
-import { lineOf } from '../../../src/chat/discord/line.ts'
+import { formatLine } from '../../../src/chat/discord/line.ts'
 import { SlashSyntax } from '../../../src/chat/discord/syntax.ts'
 import { arg } from '../../../src/core/args.ts'
 import { Catalogue } from '../../../src/core/catalogue.ts'
@@ -65,7 +65,7 @@ test('arguments beyond 25 options share one, and cluster and explain stay', () =
   const wide = withCommand('wide', { ...catalogue.commandAt('storage remove'), positionals: [], args: z.object(shape) })
   expect(namesOf('wide', register(wide)).slice(21)).toEqual(['a21', 'more', 'cluster', 'explain'])
   expect(suggested('wide a1:x a29:"y z"', new SlashSyntax(wide))).toBe('/wide a1:x more:a29:"y z"')
-  expect(lineOf('wide', { a1: 'x', more: 'a29:"y z"' })).toBe('/wide a1:x a29:"y z"')
+  expect(formatLine('wide', { a1: 'x', more: 'a29:"y z"' })).toBe('/wide a1:x a29:"y z"')
 })
 
 test.each([

@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
 import { predictLoss } from '../../../src/cluster/ceph/loss.ts'
 import { listProblems } from '../../../src/cluster/ceph/problems.ts'
-import { describeRedundancy, redundancyOf } from '../../../src/cluster/ceph/redundancy.ts'
+import { describeRedundancy, judgeRedundancy } from '../../../src/cluster/ceph/redundancy.ts'
 import { checkTexts } from '../../../src/cluster/ceph/status/texts.ts'
 import { languages } from '../../../src/core/language.ts'
 import { CephOsdsReply, CephPoolsReply } from '../../../src/proxmox/replies/ceph.ts'
@@ -45,7 +45,7 @@ test.each([
   ['node-lost.status.04-after-44s', 'degraded'],
   ['osd.stop-second.status.03-after-20s', 'unavailable'],
 ])('the redundancy in %s is %s', (name, redundancy) => {
-  expect(redundancyOf(statusOf(name))).toBe(redundancy)
+  expect(judgeRedundancy(statusOf(name))).toBe(redundancy)
 })
 
 test('a recovery has a time left only while data is being copied', () => {

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest'
 import type { HaSite } from '../../../src/cluster/guests/ha-state.ts'
 import {
   type Affinities,
-  affinitiesOf,
   companions,
   effectsOfMove,
   type NodeAffinity,
@@ -11,6 +10,7 @@ import {
   parseNodes,
   preferredNodes,
   type ResourceAffinity,
+  toAffinities,
 } from '../../../src/cluster/ha/affinity.ts'
 import { applyChanges, type HaChange, withoutUnchanged } from '../../../src/cluster/ha/changes.ts'
 import { planChanges } from '../../../src/cluster/ha/config-plan.ts'
@@ -141,7 +141,7 @@ describe('conflicts of a rule are found before the call', () => {
     for (const scenario of scenarios) {
       const last = momentsOf(scenario).findLast((at) => at && Object.keys(at.manager.nodes).length > 0)
       if (!last) continue
-      const affinities = affinitiesOf({ rules: last.rules, managed: last.resources })
+      const affinities = toAffinities({ rules: last.rules, managed: last.resources })
       const site = { nodes: Object.keys(last.nodes), managed: last.resources.map(({ sid }) => sid), mayBeEmpty: false }
       const conflicts = findConflicts(affinities, site)
       for (const { rule, errors, disabled } of last.rules) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { words } from '../../../src/app/runtime.ts'
 import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
-import { impactOf, type Prediction } from '../../../src/cluster/ha/prediction/impact.ts'
+import { type Prediction, predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import { type CheckCode, checkNodeFault, type NodeFaultFacts } from '../../../src/features/drills/check.ts'
 import { correctMeasurement, judgeGuest, measureGuest } from '../../../src/features/drills/downtime.ts'
 import { findStopReason, hasRecovered } from '../../../src/features/drills/job/measure.ts'
@@ -34,7 +34,7 @@ function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
     ...{
       kind,
       site: of,
-      impact: impactOf(of, { node: 'pve1', kind }),
+      impact: predictNodeLoss(of, { node: 'pve1', kind }),
       lrm: 'active',
       hasWakeAddress: true,
       cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} },
@@ -99,7 +99,7 @@ const baseline: Baseline = {
   online: ['pve1', 'pve2', 'pve3'],
   running: { 'vm:100': 'pve1', 'vm:200': 'pve2' },
   errors: ['vm:9'],
-  impact: impactOf(site(), { node: 'pve1', kind: 'shutdown' }),
+  impact: predictNodeLoss(site(), { node: 'pve1', kind: 'shutdown' }),
   managed: ['vm:100', 'vm:200'],
 }
 const snapshot = (more: Partial<Snapshot> = {}): Snapshot => ({

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { affinitiesOf, parseNodes } from '../../../src/cluster/ha/affinity.ts'
+import { parseNodes, toAffinities } from '../../../src/cluster/ha/affinity.ts'
 import type { ClusterModel, ModelGuest } from '../../../src/cluster/ha/cluster-model.ts'
-import { impactOf, type LossKind, type Prediction } from '../../../src/cluster/ha/prediction/impact.ts'
+import { type LossKind, type Prediction, predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import type { StartBlocker } from '../../../src/cluster/ha/prediction/start-blockers.ts'
 import type { ShutdownPolicy } from '../../../src/proxmox/port.ts'
 import { commandsOf } from './scenario.ts'
@@ -33,7 +33,7 @@ function siteAt(at: Moment, policy: ShutdownPolicy): ClusterModel {
     votes: [],
     disarmed: manager.disarm !== undefined,
     policy,
-    affinities: affinitiesOf({ rules, managed: resources }),
+    affinities: toAffinities({ rules, managed: resources }),
     ...(manager.master ? { master: manager.master } : {}),
     guests: Object.entries(at.guests).map(([sid, { node, status }]) => ({
       sid,
@@ -84,7 +84,7 @@ function casesOf(scenario: string): Case[] {
     const isAlone = losses.filter((other) => other.loss && other.t === t).length === 1
     if (!loss || !at || !isAlone || at.nodes[loss.node] !== 'online') return []
     const site = siteAt(at, policy)
-    return impactOf(site, loss)
+    return predictNodeLoss(site, loss)
       .predictions.filter(({ sid }) => site.managed.some((one) => one.sid === sid))
       .map(({ sid, outcome, to }) => {
         const meddled = commands.find(
@@ -274,11 +274,14 @@ test.each<[string, Partial<ClusterModel>, LossKind, Partial<Prediction>]>([
     { outcome: 'moves', to: 'pve2' },
   ],
 ])('%s', (_, more, kind, prediction) => {
-  expect(impactOf(site(more), { node: 'pve1', kind }).predictions[0]).toMatchObject(prediction)
+  expect(predictNodeLoss(site(more), { node: 'pve1', kind }).predictions[0]).toMatchObject(prediction)
 })
 
 test('votes, memory and time', () => {
-  const { before, after, memory, down, isMaster } = impactOf(site({ master: 'pve1' }), { node: 'pve1', kind: 'power' })
+  const { before, after, memory, down, isMaster } = predictNodeLoss(site({ master: 'pve1' }), {
+    node: 'pve1',
+    kind: 'power',
+  })
   expect(before).toMatchObject({ expected: 3, present: 3, margin: 1 })
   expect(after).toMatchObject({ present: 2, needed: 2, margin: 0, quorate: true, offline: ['pve1'] })
   expect(memory).toEqual([
@@ -286,5 +289,5 @@ test('votes, memory and time', () => {
     { node: 'pve3', before: 2 * GiB, after: 2 * GiB, max: 16 * GiB },
   ])
   expect(isMaster).toBe(true)
-  expect(down.from).toBeGreaterThan(impactOf(site(), { node: 'pve1', kind: 'power' }).down.from)
+  expect(down.from).toBeGreaterThan(predictNodeLoss(site(), { node: 'pve1', kind: 'power' }).down.from)
 })

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
-import { impactOf } from '../../../src/cluster/ha/prediction/impact.ts'
+import { predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import { describeQuorum } from '../../../src/cluster/ha/prediction/outlook.ts'
-import { qdeviceOf, quorumOf } from '../../../src/cluster/ha/quorum.ts'
+import { computeQuorum, parseQdevice } from '../../../src/cluster/ha/quorum.ts'
 import { checkNodeFault } from '../../../src/features/drills/check.ts'
 import { en } from '../../../src/text/en.ts'
 
@@ -20,21 +20,23 @@ test.each([
   ['the heavy one goes first', true, members(true, true, true), votes(3, 1, 1), { expected: 5, needed: 3, margin: 0 }],
   ['without corosync.conf, a vote each', true, members(true, true, true), [], { expected: 3, margin: 1 }],
 ])('%s', (_, quorate, who, counts, expected) =>
-  expect(quorumOf({ quorate, members: who, votes: counts })).toMatchObject(expected),
+  expect(computeQuorum({ quorate, members: who, votes: counts })).toMatchObject(expected),
 )
 
 test('where corosync says otherwise, the margin is not known', () => {
-  expect(quorumOf({ quorate: true, members: members(true, false), votes: votes(1, 1) })).not.toHaveProperty('margin')
-  expect(quorumOf({ quorate: false, members: members(true, true, true), votes: votes(1, 1, 1) })).not.toHaveProperty(
+  expect(computeQuorum({ quorate: true, members: members(true, false), votes: votes(1, 1) })).not.toHaveProperty(
     'margin',
   )
+  expect(
+    computeQuorum({ quorate: false, members: members(true, true, true), votes: votes(1, 1, 1) }),
+  ).not.toHaveProperty('margin')
 })
 
 test('after losing as many as the margin says there is a majority; one more of the heaviest, and there is none', () => {
   const cluster = fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 9 })
   fc.assert(
     fc.property(cluster, (counts) => {
-      const { margin, needed } = quorumOf({
+      const { margin, needed } = computeQuorum({
         quorate: true,
         members: members(...counts.map(() => true)),
         votes: votes(...counts),
@@ -92,7 +94,7 @@ test('what impact and drill plan say of quorum and the HA manager is what trying
       const online = cluster.nodes.flatMap((node, i) => (node.online ? [i] : []))
       const manager = names[cluster.manager % names.length]!
       const { qdeviceState: state } = cluster
-      const qdevice = qdeviceOf(state === undefined ? {} : { state }, names.length)
+      const qdevice = parseQdevice(state === undefined ? {} : { state }, names.length)
       const site: ClusterModel = {
         nodes: cluster.nodes.map((node, i) => ({ name: names[i]!, online: node.online, memory: 0, maxMemory: 0 })),
         quorate: hasMajority(cluster, online),
@@ -107,7 +109,7 @@ test('what impact and drill plan say of quorum and the HA manager is what trying
       }
       for (const failing of online) {
         const rest = online.filter((i) => i !== failing)
-        const impact = impactOf(site, { node: names[failing]!, kind: 'power' })
+        const impact = predictNodeLoss(site, { node: names[failing]!, kind: 'power' })
         expect(describeQuorum(impact.before, en)).toMatch(sentenceFor(cluster, online))
         expect(describeQuorum(impact.after, en)).toMatch(sentenceFor(cluster, rest))
         expect(impact.isMaster).toBe(manager === names[failing])

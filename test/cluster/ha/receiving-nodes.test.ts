@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { readNodeStop } from '../../../src/cluster/ha/node-stop.ts'
 import { predictQuorum } from '../../../src/cluster/ha/prediction/quorum-outcome.ts'
 import { StartBlockerCache } from '../../../src/cluster/ha/prediction/start-blocker-cache.ts'
-import { intakeOf } from '../../../src/cluster/ha/receiving-nodes.ts'
+import { judgeIntake } from '../../../src/cluster/ha/receiving-nodes.ts'
 import { judgeGuest } from '../../../src/features/drills/downtime.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { waitForTask } from '../../commands/fixtures/example-cluster.ts'
@@ -229,15 +229,15 @@ describe('whether a node may receive guests', () => {
     ['unknown', 'not-ready'],
     ['fence', 'not-ready'],
   ])('the state %s of the manager counts, not the list that lags', (state, intake) => {
-    expect(intakeOf({ nodes, manager: { nodes: { pve1: state }, services, lrms: {} } }, 'pve1')).toBe(intake)
+    expect(judgeIntake({ nodes, manager: { nodes: { pve1: state }, services, lrms: {} } }, 'pve1')).toBe(intake)
   })
 
   test('the list counts if the manager cannot be read', () => {
-    expect(intakeOf({ nodes }, 'pve1')).toBe('maintenance')
+    expect(judgeIntake({ nodes }, 'pve1')).toBe('maintenance')
   })
 
   test('an old state of an idle manager closes no node', () => {
-    expect(intakeOf({ nodes, manager: { nodes: { pve1: 'unknown' }, services: {}, lrms: {} } }, 'pve1')).toBe('open')
+    expect(judgeIntake({ nodes, manager: { nodes: { pve1: 'unknown' }, services: {}, lrms: {} } }, 'pve1')).toBe('open')
   })
 })
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { ClusterModel, ModelGuest } from '../../../src/cluster/ha/cluster-model.ts'
 import type { Prediction } from '../../../src/cluster/ha/prediction/impact.ts'
 import { predictStorageLoss, storageImpact } from '../../../src/cluster/ha/prediction/storage-cut.ts'
-import { goneWith } from '../../../src/cluster/storage/storage-cut.ts'
+import { listStoragesLostWith } from '../../../src/cluster/storage/storage-cut.ts'
 import { checkStorageFault } from '../../../src/features/drills/check.ts'
 import { judgeGuest, measureGuest } from '../../../src/features/drills/downtime.ts'
 import { findStopReason } from '../../../src/features/drills/job/measure.ts'
@@ -78,9 +78,9 @@ test('what goes with a storage: the same bytes by other names, and what lies on 
     section('array', 'iscsi', { portal: '10.0.0.2', target: 'iqn.a' }),
     section('Storage', 'lvm', { vgname: 'vg', base: 'array:0.0.0.scsi-1' }),
   ]
-  expect(goneWith(sections, 'nas')).toEqual(['nas', 'nas2'])
-  expect(goneWith(sections, 'array')).toEqual(['array', 'Storage'])
-  expect(goneWith(sections, 'Storage')).toEqual(['Storage'])
+  expect(listStoragesLostWith(sections, 'nas')).toEqual(['nas', 'nas2'])
+  expect(listStoragesLostWith(sections, 'array')).toEqual(['array', 'Storage'])
+  expect(listStoragesLostWith(sections, 'Storage')).toEqual(['Storage'])
 })
 
 function checks(guests: ModelGuest[], more: object = {}) {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import type { z } from 'zod'
-import { affinitiesOf } from '../../../src/cluster/ha/affinity.ts'
+import { toAffinities } from '../../../src/cluster/ha/affinity.ts'
 import type { WhyFacts } from '../../../src/cluster/ha/why/why-facts.ts'
 import type { Reply } from '../../../src/proxmox/http/answer.ts'
 import type { HaEntry, HaResource, HaRule, ManagerStatus } from '../../../src/proxmox/port.ts'
@@ -80,7 +80,7 @@ export function whyFacts(at: Moment, sid: string): WhyFacts {
     entries: at.entries,
     manager: at.manager,
     ...(resource ? { resource } : {}),
-    affinities: affinitiesOf({ rules: at.rules, managed: at.resources }),
+    affinities: toAffinities({ rules: at.rules, managed: at.resources }),
     ignored: at.rules.flatMap(({ rule, resources: sids, errors }) =>
       Object.keys(errors).length === 0 ? [] : [{ rule, sids, raw: Object.values(errors).flat().join('; ') }],
     ),

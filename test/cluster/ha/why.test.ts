@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Reason } from '../../../src/cluster/ha/why/reason.ts'
-import { whyOf } from '../../../src/cluster/ha/why/why.ts'
+import { findReasons } from '../../../src/cluster/ha/why/why.ts'
 import type { WhyFacts } from '../../../src/cluster/ha/why/why-facts.ts'
 import { momentsOf, scenarios, whyFacts } from './timelines.ts'
 
@@ -65,7 +65,7 @@ test('the last state of each recorded scenario is explained', () => {
   for (const scenario of scenarios) {
     const last = recorded.get(scenario)!.at(-1)
     const services = last?.entries.filter(({ type }) => type === 'service') ?? []
-    const lines = services.map(({ sid = '' }) => `${sid} ${codes(whyOf(whyFacts(last!, sid)))}`)
+    const lines = services.map(({ sid = '' }) => `${sid} ${codes(findReasons(whyFacts(last!, sid)))}`)
     const notable = last ? lines.filter((line) => !line.endsWith(' runs-as-wanted')).join(', ') : 'nobody answers'
     if (notable) told[scenario] = notable
   }
@@ -79,7 +79,7 @@ test('no explanation contradicts the recorded state', () => {
     for (const at of recorded.get(scenario)!) {
       for (const entry of at?.entries.filter(({ type }) => type === 'service') ?? []) {
         const { sid = '', node, crmState, state } = entry
-        const [first] = whyOf(whyFacts(at!, sid))
+        const [first] = findReasons(whyFacts(at!, sid))
         const code = first?.code ?? 'not known'
         seen[code] = (seen[code] ?? 0) + 1
         const where = `${scenario} t=${at!.t} ${sid} ${state} ${code}`
@@ -178,5 +178,5 @@ describe('states that no recording has', () => {
       { lost: [{ key: 'scsi0', storage: 'Storage' }] },
       'disk-lost+runs-as-wanted',
     ],
-  ])('%s', (_, more, expected) => expect(codes(whyOf(facts(more)))).toBe(expected))
+  ])('%s', (_, more, expected) => expect(codes(findReasons(facts(more)))).toBe(expected))
 })

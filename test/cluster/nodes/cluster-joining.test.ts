@@ -12,7 +12,7 @@ import {
 } from '../../../src/cluster/nodes/membership/join-rules.ts'
 import { isInNetwork } from '../../../src/cluster/nodes/network/ipv4.ts'
 import { Refused } from '../../../src/core/errors.ts'
-import { errorOf } from '../../../src/core/refusal.ts'
+import { toMessageError } from '../../../src/core/refusal.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
 
@@ -45,7 +45,7 @@ function codeOf(thrown: unknown) {
   expect(thrown).toBeInstanceOf(Refused)
   const refused = thrown as Refused
   const context = { host: 'pve2', member: 'pve1', place: 'pve1', cluster: 'pvecluster', job: 'j-1' }
-  const both = [en, es].map((words) => errorOf(words as typeof en, undefined, refused, context))
+  const both = [en, es].map((words) => toMessageError(words as typeof en, undefined, refused, context))
   for (const { says, hint } of both) expect(says + hint, refused.code).not.toMatch(/\{[a-z]\w*\}/i)
   expect(both[0]!.says).not.toBe(both[1]!.says)
   return refused.code

@@ -4,7 +4,7 @@ import { openRoot } from '../../../src/app/worker/root.ts'
 import { checkRemoval } from '../../../src/cluster/nodes/membership/leave-rules.ts'
 import type { Config } from '../../../src/config.ts'
 import { Refused } from '../../../src/core/errors.ts'
-import { errorOf } from '../../../src/core/refusal.ts'
+import { toMessageError } from '../../../src/core/refusal.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { PveError } from '../../../src/proxmox/errors.ts'
 import { explain } from '../../../src/proxmox/explain.ts'
@@ -19,7 +19,7 @@ import { loadRecordings } from '../../simulator/replay.ts'
 /** The error as people read it, after checking that it has no unfilled places. */
 function textsOf(error: unknown, language: 'en' | 'es') {
   if (!(error instanceof Refused)) throw error
-  const { code, says, hint } = errorOf(words[language], undefined, error, { job: 'j-1' })
+  const { code, says, hint } = toMessageError(words[language], undefined, error, { job: 'j-1' })
   expect(`${says} ${hint}`).not.toMatch(/\{[a-z]\w*\}/i)
   return { code, says, hint }
 }

@@ -1,7 +1,7 @@
 /** Storages added by real jobs on a real Redis: what was typed, planned and confirmed, on the simulated cluster. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Refused } from '../../../src/core/errors.ts'
-import { errorOf } from '../../../src/core/refusal.ts'
+import { toMessageError } from '../../../src/core/refusal.ts'
 import type { Worker } from '../../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
 import { CommandHarness, catalogue, words } from '../../commands/fixtures/harness.ts'
@@ -408,7 +408,7 @@ describe('errors, in the language of the reader', () => {
     // The same end as another reader has it.
     const { error } = await installation.runs.view(id)
     const own = (catalogue.worker(order.worker) as Worker).text.en.refusals
-    const told = errorOf(words.en, own, new Refused(error!.code, error!.values), { job: id })
+    const told = toMessageError(words.en, own, new Refused(error!.code, error!.values), { job: id })
     expect(told.says).toMatch(en)
     expect(told.hint).toMatch(hint)
     expect(section('bad')).toBeUndefined()

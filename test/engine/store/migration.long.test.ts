@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { readLine } from '../../../src/core/orders/read-order.ts'
-import { assignArguments, convert } from '../../../src/core/parsing/parse.ts'
+import { assignArguments, convertArguments } from '../../../src/core/parsing/parse.ts'
 import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { checkKeyFit } from '../../../src/engine/store/key-fit.ts'
@@ -192,7 +192,7 @@ test('every example that worked in a release is still understood', async () => {
   for (const line of readFileSync('test/engine/store/releases/command-lines.txt', 'utf8').trim().split('\n')) {
     expect(() => {
       const { rest, entry } = readLine(line, catalogue)
-      convert(assignArguments(rest, entry.command), entry.command)
+      convertArguments(assignArguments(rest, entry.command), entry.command)
     }, line).not.toThrow()
   }
 })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { draw } from '../../../src/features/charts/draw.ts'
-import { chartOf } from '../../../src/features/drills/picture/options.ts'
+import { layOutDrillChart } from '../../../src/features/drills/picture/options.ts'
 import type { Bands } from '../../../src/features/drills/report/report-picture.ts'
 
 const span = (from: number, to: number, state: Bands['rows'][number]['spans'][number]['state']) => ({
@@ -40,14 +40,14 @@ test('the timeline of a drill is a PNG, the same each time, and drawing it does 
   const [first, second] = await Promise.all([draw({ kind: 'bands', bands }), draw({ kind: 'bands', bands })])
   clearInterval(timer)
   expect(first.subarray(1, 4).toString()).toBe('PNG')
-  const { width, height } = chartOf({ kind: 'bands', bands })
+  const { width, height } = layOutDrillChart({ kind: 'bands', bands })
   expect(sizeOf(first)).toEqual([width * 2, height * 2])
   expect(first.equals(second)).toBe(true)
   expect(ticks).toBeGreaterThan(2)
 })
 
 test('the legend names only states that occur, and the axis ends at a mark', () => {
-  const { option } = chartOf({ kind: 'bands', bands })
+  const { option } = layOutDrillChart({ kind: 'bands', bands })
   const { legend, xAxis } = option as { legend: { data: string[] }; xAxis: { max: number; interval: number } }
   expect(legend.data).toEqual(['encendido', 'apagándose', 'caído'])
   expect(xAxis.max % xAxis.interval).toBe(0)

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { AuditEntry } from '../../../src/core/audit.ts'
-import { cronOf } from '../../../src/core/cron.ts'
+import { parseSchedule } from '../../../src/core/cron.ts'
 import type { OrderedJob } from '../../../src/core/orders/order.ts'
 import { nextTime } from '../../../src/engine/store/queues.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
@@ -37,7 +37,7 @@ test.each([
   ['0 10 * * tue#1', '0 10 * * TUE#1'],
   ['*/5 * * * *', '*/5 * * * *'],
 ])('%s is %s', (said, pattern) => {
-  expect(cronOf(said)).toBe(pattern)
+  expect(parseSchedule(said)).toBe(pattern)
   expect(nextTime({ pattern, tz: 'America/Guayaquil' }, Date.parse('2026-03-01T00:00:00Z'))).toBeGreaterThan(0)
 })
 
@@ -51,7 +51,7 @@ test.each([
   'first monday tuesday 10:00',
   'every month constructor 10:00',
   'day tuesday 10:00',
-])('%s is not a valid time for a schedule', (said) => expect(cronOf(said)).toBeUndefined())
+])('%s is not a valid time for a schedule', (said) => expect(parseSchedule(said)).toBeUndefined())
 
 const hour = 3600_000
 /** The first Tuesday of March 2026, 10:00 in Guayaquil. */

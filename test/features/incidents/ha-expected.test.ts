@@ -3,7 +3,11 @@ import type { Impact } from '../../../src/cluster/ha/prediction/impact.ts'
 import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.ts'
 import type { Expectation, ExpectedChange } from '../../../src/core/expected.ts'
 import { membershipChanges } from '../../../src/core/expected.ts'
-import { changesOf, type PendingProblem, separateExpected } from '../../../src/features/incidents/separate-expected.ts'
+import {
+  expectNodeLoss,
+  type PendingProblem,
+  separateExpected,
+} from '../../../src/features/incidents/separate-expected.ts'
 import { severityOf } from '../../../src/features/incidents/severity.ts'
 
 /** A job on a cluster, and what becomes of events while it runs. Times are seconds. */
@@ -54,7 +58,7 @@ test('a join: lost quorum is expected for seconds, and becomes an incident if it
 })
 
 test('a drill: events of its node and guests are expected until it ends, others are not', () => {
-  const drill = new RunningJob(changesOf(loss()))
+  const drill = new RunningJob(expectNodeLoss(loss()))
   expect(drill.at(10, 'node.lost', { node: 'pve1' })).toEqual(areExpected('node.lost'))
   expect(drill.at(20, 'guest.recovered', { guest: 'vm:100', from: 'pve1', to: 'pve2' })).toEqual(
     areExpected('guest.recovered'),
@@ -71,7 +75,7 @@ test('a drill: events of its node and guests are expected until it ends, others 
 
 test('a problem becomes an incident at once if its drill fails, and after a minute if the drill succeeds', () => {
   for (const succeeded of [true, false]) {
-    const drill = new RunningJob(changesOf(loss()))
+    const drill = new RunningJob(expectNodeLoss(loss()))
     drill.at(10, 'node.lost', { node: 'pve1', planned: true })
     drill.end(50, succeeded)
     expect(drill.at(51)).toEqual(succeeded ? areIncidents() : areIncidents('node.lost late'))
@@ -80,7 +84,7 @@ test('a problem becomes an incident at once if its drill fails, and after a minu
 })
 
 test('a node that was shut down on request: fencing is expected too, its next failure is not', () => {
-  const shutdown = new RunningJob(changesOf(loss({ kind: 'shutdown' }), { staysOff: true }))
+  const shutdown = new RunningJob(expectNodeLoss(loss({ kind: 'shutdown' }), { staysOff: true }))
   shutdown.end(50)
   expect(shutdown.at(53, 'node.lost', { node: 'pve1' })).toEqual(areExpected('node.lost'))
   expect(shutdown.at(200, 'node.fencing', { node: 'pve1' })).toEqual(areExpected('node.fencing'))
@@ -91,7 +95,7 @@ test('a node that was shut down on request: fencing is expected too, its next fa
 })
 
 test('a storage drill: only the storages of the drill are expected to fail', () => {
-  const cut = new RunningJob(changesOf(loss({ kind: 'storage' }), { storages: ['Storage'] }))
+  const cut = new RunningJob(expectNodeLoss(loss({ kind: 'storage' }), { storages: ['Storage'] }))
   expect(cut.at(10, 'storage.lost', { node: 'pve1', storage: 'Storage' })).toEqual(areExpected('storage.lost'))
   expect(cut.at(10, 'storage.lost', { node: 'pve1', storage: 'NASAccess' })).toEqual(areIncidents('storage.lost other'))
   expect(cut.at(10, 'storage.lost', { node: 'pve2', storage: 'Storage' })).toEqual(areIncidents('storage.lost other'))
@@ -99,14 +103,14 @@ test('a storage drill: only the storages of the drill are expected to fail', () 
 })
 
 test('a job that ends the problem of an incident resolves the incident', () => {
-  const reboot = new RunningJob(changesOf(loss({ kind: 'reboot' })))
+  const reboot = new RunningJob(expectNodeLoss(loss({ kind: 'reboot' })))
   const back = reboot.at(10, 'storage.back', { node: 'pve1', storage: 'nas' }, ['storage nas pve1'])
   expect(back).toEqual({ job: ['storage.back'], incidents: ['storage.back'] })
 })
 
 test('two drills of the same node in a row: an event belongs to the one that runs', () => {
   const shown = { card: 'c-1', target: 'web:ops', thread: 'c-1', language: 'en' } as const
-  const of = { cluster: 'main', changes: changesOf(loss()), shown }
+  const of = { cluster: 'main', changes: expectNodeLoss(loss()), shown }
   const ended: Expectation = { ...of, job: 'j-1', from: 0, until: 100_000, overBy: 160_000, succeeded: true }
   const running: Expectation = { ...of, job: 'j-2', from: 110_000, until: 300_000, overBy: 300_000 }
   const recovered: ClusterEvent = {

@@ -4,7 +4,7 @@ import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.t
 import { Access } from '../../../src/core/roles.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import type { ObservedGuest } from '../../../src/features/incidents/affected.ts'
-import { readerOf } from '../../../src/features/incidents/cards/incident-lines.ts'
+import { createReader } from '../../../src/features/incidents/cards/incident-lines.ts'
 import { cardKey } from '../../../src/features/incidents/cards/post-incident.ts'
 import { IncidentService } from '../../../src/features/incidents/incident-service.ts'
 import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
@@ -27,7 +27,7 @@ const places = [
 ] as const
 const posts = places.map(([target, language]) => ({
   target,
-  reader: readerOf(words, access, { language, tz: 'America/Guayaquil' }),
+  reader: createReader(words, access, { language, tz: 'America/Guayaquil' }),
 }))
 const keysOf = (id: string) => places.map(([target]) => cardKey(id, target))
 

@@ -11,7 +11,7 @@ import { Secret } from '../../../src/core/secret.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
-import { readerOf } from '../../../src/features/incidents/cards/incident-lines.ts'
+import { createReader } from '../../../src/features/incidents/cards/incident-lines.ts'
 import type { Incident, Incidents } from '../../../src/features/incidents/incidents.ts'
 import { Heartbeat } from '../../../src/features/incidents/oncall/heartbeat.ts'
 import { OncallNotifier } from '../../../src/features/incidents/oncall/oncall-notifier.ts'
@@ -36,7 +36,7 @@ const people = [
   { name: 'luis', ids: ['web:luis'] },
 ]
 const access = new Access([], people, { groupsOf: async () => [] })
-const reader = readerOf(words, access, { language: 'en', tz: 'UTC' })
+const reader = createReader(words, access, { language: 'en', tz: 'UTC' })
 const posts = [{ target: 'web:general', reader }]
 const plan: OncallPlan = {
   tz: 'UTC',

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
 import type { Impact } from '../../../src/cluster/ha/prediction/impact.ts'
-import { changesOf, separateExpected } from '../../../src/features/incidents/separate-expected.ts'
+import { expectNodeLoss, separateExpected } from '../../../src/features/incidents/separate-expected.ts'
 import { fillPool, pullDisk, reinsertDisk } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
 import { OutageLab } from '../incidents/outage-lab.ts'
@@ -59,7 +59,7 @@ test('a node that is off degrades data until it is back, which a shutdown has an
   expect(lab.incidents).toHaveLength(1)
   expect(lab.card()).toMatchObject({ state: 'ok', text: expect.stringMatching(/^Data was degraded for \d+ min/) })
 
-  const changes = changesOf({ node: 'pve3', kind: 'shutdown', predictions: [] } as unknown as Impact, {
+  const changes = expectNodeLoss({ node: 'pve3', kind: 'shutdown', predictions: [] } as unknown as Impact, {
     staysOff: true,
   })
   const events = lab.events.map((event) => ({ ...event, seenAt: Date.parse(event.at) }))

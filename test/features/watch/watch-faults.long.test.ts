@@ -1,6 +1,6 @@
 import { Agent, request } from 'node:https'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { watcherOf } from '../../../src/app/watch.ts'
+import { createWatcher } from '../../../src/app/watch.ts'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
@@ -49,7 +49,7 @@ beforeAll(async () => {
   const keyspace = testRedis.newKeyspace()
   log = new EventLog<WatchState>({ ...keyspace, subscriber: testRedis.connection(), cluster: 'main' })
   const began = nowMs()
-  watcher = watcherOf({
+  watcher = createWatcher({
     cluster: 'main',
     log,
     proxmox,

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { watcherOf } from '../../../src/app/watch.ts'
+import { createWatcher } from '../../../src/app/watch.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
@@ -62,7 +62,7 @@ async function replay({ name, frames }: { name: string; frames: Frame[] }): Prom
   clock.epoch = frames[0]!.epoch - frames[0]!.t
   let processes = 0
   const open = () =>
-    watcherOf({
+    createWatcher({
       cluster: 'main',
       log,
       proxmox,

@@ -17,7 +17,7 @@ import {
   placePool,
   readLayout,
 } from '../placement.ts'
-import { hasPgState, redundancyOf } from '../redundancy.ts'
+import { hasPgState, judgeRedundancy } from '../redundancy.ts'
 import { nearFullRatio, sizeOf, sum, usableBytes } from '../setup/sizing.ts'
 import { areAllPgs, readStatus } from '../setup/wait.ts'
 import { lossTexts } from '../texts.ts'
@@ -119,7 +119,7 @@ export function chooseMethod(
 ): Method {
   const { status } = facts
   const values = { osd: `osd.${osd.id}`, node: osd.node }
-  if (redundancyOf(status) === 'unavailable' || hasFailureElsewhere(facts, osd.id))
+  if (judgeRedundancy(status) === 'unavailable' || hasFailureElsewhere(facts, osd.id))
     throw new Refused('ceph-last-copy', values)
 
   const crowded = placements.filter((placement) => !hasRoomWithout(facts, placement, osd.id))

@@ -5,7 +5,7 @@ import type { Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd, LocatedOsd } from '../../../proxmox/replies/ceph.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
 import { isSafeLoss, readCephLoss } from '../loss.ts'
-import { describeRedundancy, hasPgState, redundancyOf } from '../redundancy.ts'
+import { describeRedundancy, hasPgState, judgeRedundancy } from '../redundancy.ts'
 import { ChosenDisk, describeDisk, hasUniqueSerial, isSameDisk, readDisks, rereadDisk } from '../setup/disks.ts'
 import { createOsd } from '../setup/osds.ts'
 import { type PastedTask, runPastedTask, runRootTask } from '../setup/root-task.ts'
@@ -207,7 +207,7 @@ export async function waitUntilWhole(context: Context): Promise<void> {
     const status = await readStatus(context.proxmox, context.payload.node)
     if (!status) return false
     await showRedundancy(context, status)
-    return redundancyOf(status) === 'whole' && areAllPgs(status, 'clean')
+    return judgeRedundancy(status) === 'whole' && areAllPgs(status, 'clean')
   })
   if (!isWhole) throw new Refused('ceph-recovery-unfinished', valuesOf(context.payload))
 }

@@ -5,7 +5,7 @@ import type { GuestRef, Params, Proxmox, Task } from '../../../proxmox/port.ts'
 import { expiryOf, withExpiry } from '../expiry/expiry.ts'
 import { nameKey } from '../guest.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
-import { checkNewGuest, chooseVmid, isCreatedBy, listOwnTasks, markOf, retryTakenVmid } from './create-guest.ts'
+import { checkNewGuest, chooseVmid, isCreatedBy, jobMarker, listOwnTasks, retryTakenVmid } from './create-guest.ts'
 
 export const CloneOrder = z.object({
   /** VMID of the VM or template to clone. */
@@ -53,7 +53,7 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
   })
   const source = { node: from.node, kind, vmid: payload.source }
 
-  const description = withExpiry(markOf(job.id), expiryOf(context))
+  const description = withExpiry(jobMarker(job.id), expiryOf(context))
   const choose = async (round: number) => ({
     vmid: (await findStartedClone(context, from.node)) ?? (await chooseVmid(context, payload.vmid, round)),
     node,

@@ -3,7 +3,7 @@ import { fill } from '../../../core/language.ts'
 import type { Words } from '../../../core/ports.ts'
 import type { Services } from '../../../core/services.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
-import { type IntakeFacts, intakeOf } from '../../ha/receiving-nodes.ts'
+import { type IntakeFacts, judgeIntake } from '../../ha/receiving-nodes.ts'
 
 /** The online nodes that are to get no guests, each with its reason. `drained`: `node drain` has emptied it. */
 export type ClosedNodes = ReadonlyMap<string, 'maintenance' | 'not-ready' | 'drained'>
@@ -11,7 +11,7 @@ export type ClosedNodes = ReadonlyMap<string, 'maintenance' | 'not-ready' | 'dra
 export function findClosedNodes(facts: IntakeFacts, drained: readonly string[]): ClosedNodes {
   const closed = new Map<string, 'maintenance' | 'not-ready' | 'drained'>()
   for (const { name } of facts.nodes) {
-    const intake = intakeOf(facts, name)
+    const intake = judgeIntake(facts, name)
     if (intake === 'maintenance' || intake === 'not-ready') closed.set(name, intake)
     else if (drained.includes(name)) closed.set(name, 'drained')
   }

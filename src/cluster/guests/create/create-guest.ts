@@ -11,7 +11,7 @@ import { guestTitle, isUnnamed, nameKey } from '../guest.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
 
 /** The description that a job gives to the VM that it creates. After a crash it proves whose VM that is. */
-export const markOf = (job: string): string => `Quorum job ${job}`
+export const jobMarker = (job: string): string => `Quorum job ${job}`
 
 type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'claim' | 'shows'>
 
@@ -89,7 +89,7 @@ export async function checkNewGuest(
   { node, kind, vmid, name }: GuestRef & { name: string },
 ): Promise<void> {
   const { description = '', [nameKey(kind)]: found } = await proxmox.guestConfig({ node, kind, vmid })
-  const isOurs = description.includes(markOf(job.id)) || (found === name && !description.includes(markOf('')))
+  const isOurs = description.includes(jobMarker(job.id)) || (found === name && !description.includes(jobMarker('')))
   if (!isOurs) throw new Refused('vmid-taken', { vmid })
 }
 
@@ -112,7 +112,7 @@ export function createGuest(
 ): Promise<GuestRef> {
   const { payload, proxmox, job, step, effect, follow } = context
   const type = taskType({ kind }, action)
-  const description = withExpiry(markOf(job.id), expiryOf(context))
+  const description = withExpiry(jobMarker(job.id), expiryOf(context))
   const choose = async (round: number) =>
     (await findCreatedGuest(context, type)) ?? {
       vmid: await chooseVmid(context, payload.vmid, round),
@@ -146,7 +146,7 @@ async function readCandidates({ payload, proxmox, job }: Search) {
   const guests = (await proxmox.resources()).guests.filter((guest) => guest.name === payload.name || isUnnamed(guest))
   return requestEach(guests, async (guest) => {
     const config = await readConfig(proxmox, guest)
-    return { ...guest, config, hasMark: config?.description?.includes(markOf(job.id)) === true }
+    return { ...guest, config, hasMark: config?.description?.includes(jobMarker(job.id)) === true }
   })
 }
 
@@ -156,7 +156,7 @@ export const hasCreatedGuest = async (context: Search): Promise<boolean> =>
 
 /** The guest that an earlier run of the same order has created. The ids of retries begin with the id of the first run. */
 async function findGuestOfEarlierRun(context: Search): Promise<GuestRef | null> {
-  const mark = markOf(firstJobOf(context.job.id))
+  const mark = jobMarker(firstJobOf(context.job.id))
   const found = (await readCandidates(context)).find(
     ({ config }) => config?.description?.includes(mark) && config.lock !== 'create',
   )
@@ -203,7 +203,7 @@ export async function listOwnTasks(proxmox: Proxmox, node: string, filter: TaskF
 }
 
 export const isCreatedBy = async (proxmox: Proxmox, vm: GuestRef, job: string) =>
-  (await readConfig(proxmox, vm))?.description?.includes(markOf(job)) ?? false
+  (await readConfig(proxmox, vm))?.description?.includes(jobMarker(job)) ?? false
 
 /**
  * Whether a task that creates this guest can belong to the job. Proxmox shows the description only after the task has ended
@@ -215,7 +215,7 @@ async function mayBeCreatedBy(
   job: string,
 ): Promise<boolean> {
   const config = await readConfig(proxmox, guest)
-  return config?.description?.includes(markOf(job)) ?? (isRunning || isEmpty(config))
+  return config?.description?.includes(jobMarker(job)) ?? (isRunning || isEmpty(config))
 }
 
 /** What a failed restore leaves of a new VM. */
@@ -283,7 +283,7 @@ export async function describeLeftGuests(context: FailedJob): Promise<string[]> 
 
 /** An interrupted clone or restore has no description yet. */
 function isLeftByJob(config: GuestConfig, job: string): boolean {
-  if (config.description?.includes(markOf(firstJobOf(job)))) return true
+  if (config.description?.includes(jobMarker(firstJobOf(job)))) return true
   const isUnfinished = config.lock === 'clone' || (config.lock === 'create' && config.description === undefined)
   return isUnfinished || isEmpty(config)
 }

@@ -32,7 +32,7 @@ export interface VmSpec {
 }
 
 /** The sizes of `windows-11` are the minimum that its installer accepts. */
-export const defaultsOf: Record<Preset, { cores: number; memoryMiB: number; diskGiB: number; iso?: string }> = {
+export const presetDefaults: Record<Preset, { cores: number; memoryMiB: number; diskGiB: number; iso?: string }> = {
   linux: { cores: 1, memoryMiB: 2048, diskGiB: 32 },
   'windows-10': { cores: 2, memoryMiB: 4096, diskGiB: 64 },
   'windows-11': { cores: 2, memoryMiB: 4096, diskGiB: 64 },

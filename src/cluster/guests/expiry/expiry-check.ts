@@ -10,7 +10,7 @@ import type { Order } from '../../../core/orders/order.ts'
 import { planOrder } from '../../../core/orders/planning.ts'
 import { locateOrder, requireRequesterRole } from '../../../core/orders/rights.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import { errorOf } from '../../../core/refusal.ts'
+import { toMessageError } from '../../../core/refusal.ts'
 import { moment } from '../../../core/time.ts'
 import { guestTitle } from '../guest.ts'
 import { guestButton } from '../guest-job.ts'
@@ -136,7 +136,11 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
     if (error.code !== 'not-running') {
       message.state = 'warning'
       message.text = words.guests.expiry.notShutDown
-      message.error = errorOf(words, services.catalogue.commandAt(shutdown.path).text[order.language].refusals, error)
+      message.error = toMessageError(
+        words,
+        services.catalogue.commandAt(shutdown.path).text[order.language].refusals,
+        error,
+      )
     }
   }
   await post(expiry, message, services)

@@ -2,9 +2,9 @@ import { fill } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import { formatDuration, moment } from '../../../core/time.ts'
-import { type ChangeEffect, type RunContext, wholeJobOf } from '../../../core/worker.ts'
+import { type ChangeEffect, type RunContext, wholeJobId } from '../../../core/worker.ts'
 import type { GuestRef, ProxmoxWriter } from '../../../proxmox/port.ts'
-import { type GuestId, idOf } from '../guest-job.ts'
+import { type GuestId, toGuestId } from '../guest-job.ts'
 
 /** A temporary guest, or a snapshot that is kept for a limited time. See docs/develop/architecture.md, "Expiry dates". */
 export interface Expiry extends GuestId {
@@ -58,7 +58,13 @@ export async function scheduleExpiry(
   const at = expiryOf(context)
   if (at === undefined) return []
   const seenAtSeconds = await proxmox.nodeTime('localhost')
-  await expiries.add(wholeJobOf(job.id), { ...idOf(guest), snapshot, at, lifetime: payload.lifetime!, seenAtSeconds })
+  await expiries.add(wholeJobId(job.id), {
+    ...toGuestId(guest),
+    snapshot,
+    at,
+    lifetime: payload.lifetime!,
+    seenAtSeconds,
+  })
   return [{ name: words.guests.expires, value: moment(at * 1000, job) }]
 }
 

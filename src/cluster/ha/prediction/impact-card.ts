@@ -9,17 +9,17 @@ import { type Cell, tableOf } from '../../../core/table.ts'
 import { formatDuration } from '../../../core/time.ts'
 import { isSafeLoss, lossFields } from '../../ceph/loss.ts'
 import { impactCaveats } from '../../ceph/texts.ts'
-import { describePrediction, type SiteLook } from '../../guests/prediction.ts'
-import { goneWith } from '../../storage/storage-cut.ts'
+import { describePrediction, type SiteFacts } from '../../guests/prediction.ts'
+import { listStoragesLostWith } from '../../storage/storage-cut.ts'
 import { modelCluster } from '../cluster-model.ts'
 import type { NodeStop } from '../node-stop.ts'
-import { type Impact, outlookOf, type Prediction } from './impact.ts'
+import { type Impact, type Prediction, toOutlookGuests } from './impact.ts'
 import { describeOutlook, describeQuorum } from './outlook.ts'
 import { hasLoweredVotes } from './quorum-outcome.ts'
 import { predictStorageLoss, storageImpact } from './storage-cut.ts'
 
 interface NodeFacts {
-  look: SiteLook
+  look: SiteFacts
   /** The parts of Quorum itself that run on the node. */
   ownParts: readonly ('bot' | 'redis')[]
   isHaDisarmed: boolean
@@ -101,7 +101,7 @@ function summarizeNodeStop({ impact, cephLoss, objections }: NodeStop, facts: No
   const { broken, next } = describeOutlook(
     {
       node: { name: node, state: 'offline', isManager: isMaster, isOff: kind !== 'network' },
-      guests: predictions.flatMap(outlookOf),
+      guests: predictions.flatMap(toOutlookGuests),
       hasQuorum: after.quorate,
       isHaDisarmed: facts.isHaDisarmed,
     },
@@ -200,10 +200,10 @@ function addVerdicts(title: string, verdicts: readonly string[]): string {
 }
 
 /** Shows what would happen if a storage failed: for one node, which alone loses it, or for all. */
-export function storageImpactCard(storage: string, node: string | undefined, look: SiteLook, words: Words): Answer {
+export function storageImpactCard(storage: string, node: string | undefined, look: SiteFacts, words: Words): Answer {
   const { card: labels, titles } = words.ha.impact
   const model = modelCluster(look)
-  const lostStorages = goneWith(look.storages, storage)
+  const lostStorages = listStoragesLostWith(look.storages, storage)
 
   const fields: Field[] = []
   const otherLostStorages = lostStorages.slice(1)
@@ -234,7 +234,7 @@ export function storageImpactCard(storage: string, node: string | undefined, loo
 
 function describeGuests(
   predictions: readonly Prediction[],
-  { ha }: SiteLook,
+  { ha }: SiteFacts,
   words: Words,
 ): Pick<Answer, 'state' | 'table'> {
   if (predictions.length === 0) return { state: 'ok' }

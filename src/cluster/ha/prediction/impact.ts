@@ -1,5 +1,5 @@
 import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'
-import { type Quorum, quorumOf, quorumWithout } from '../quorum.ts'
+import { computeQuorum, type Quorum, quorumWithout } from '../quorum.ts'
 import { type OutlookGuest, type RecoveryTime, recoveryTime } from './outlook.ts'
 import { type Failure, predictGuest } from './predict-guest.ts'
 import { predictQuorum } from './quorum-outcome.ts'
@@ -71,7 +71,7 @@ export interface Impact {
  * Predicts what a failure or shutdown of a node means for votes, guests and memory. It simulates the decisions of the HA
  * manager with the cluster as it is now; at the time of a failure the state may be different.
  */
-export function impactOf(model: ClusterModel, loss: { node: string; kind: LossKind }): Impact {
+export function predictNodeLoss(model: ClusterModel, loss: { node: string; kind: LossKind }): Impact {
   const { node, kind } = loss
   const voters = votersOf(model)
   const manager = model.nodes.find(({ name, online }) => name === model.master && online)?.name
@@ -81,7 +81,7 @@ export function impactOf(model: ClusterModel, loss: { node: string; kind: LossKi
   const impact: Impact = {
     node,
     kind,
-    before: quorumOf(voters),
+    before: computeQuorum(voters),
     after: quorumWithout(node, voters),
     isMaster,
     predictions,
@@ -141,7 +141,7 @@ function predictDowntime(kind: LossKind, { isMaster }: { isMaster: boolean }): R
  * Converts a prediction into input for `describeOutlook`. The list is empty if the guest is stopped, if HA has not picked it
  * up yet, or if nothing can be promised.
  */
-export function outlookOf(prediction: Prediction): OutlookGuest[] {
+export function toOutlookGuests(prediction: Prediction): OutlookGuest[] {
   const { sid, name, to: target, possibleTargets, outcome, code } = prediction
   if (outcome === 'off' || outcome === 'unknown' || code === 'not-taken') return []
 

@@ -1,5 +1,5 @@
-import { numberOf } from '../../guests/ha-state.ts'
-import { nodeAffinityOf, resourceAffinitiesOf } from '../affinity.ts'
+import { vmidOfSid } from '../../guests/ha-state.ts'
+import { findNodeAffinity, listResourceAffinities } from '../affinity.ts'
 import type { ClusterModel, ManagedGuest, ModelGuest } from '../cluster-model.ts'
 import { chooseNode, findFailbackTarget, findPossibleNodes, type Placement } from '../selection.ts'
 import type { LossKind, Prediction, PredictionCode } from './impact.ts'
@@ -25,7 +25,7 @@ export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: Fa
   const { sid, name, node } = guest
   const result = predict(model, guest, failure)
 
-  const values: Prediction['values'] = { node, guest: numberOf(sid), ...result.values }
+  const values: Prediction['values'] = { node, guest: vmidOfSid(sid), ...result.values }
   if (result.to !== undefined) values.to = result.to
   return { sid, name, from: node, ...result, values }
 }
@@ -213,12 +213,12 @@ function explainTarget(
   to: string,
   { places }: Failure,
 ): Pick<Prediction, 'code' | 'values'> {
-  const together = resourceAffinitiesOf(affinities, 'together', sid).find(({ sids }) =>
+  const together = listResourceAffinities(affinities, 'together', sid).find(({ sids }) =>
     sids.some((otherSid) => otherSid !== sid && places[otherSid]?.node === to),
   )
   if (together) return { code: 'recovered-with', values: { to, rule: together.name } }
 
-  const affinity = nodeAffinityOf(affinities, sid)
+  const affinity = findNodeAffinity(affinities, sid)
   const ranked = affinity?.nodes.find(({ node }) => node === to)
   if (!affinity || !ranked) return { code: scheduler === 'basic' ? 'recovered' : 'recovered-only', values: { to } }
   return { code: 'recovered-preferred', values: { to, rule: affinity.name, priority: ranked.priority } }
@@ -234,12 +234,12 @@ function predictWithoutTarget(model: ClusterModel, sid: string, failure: Failure
   const closed = chooseNode({ ...failure, sid, affinities, online: inMaintenance })
   if (closed !== undefined) return { outcome: 'waits', code: 'in-maintenance', values: { closed } }
 
-  const affinity = nodeAffinityOf(affinities, sid)
+  const affinity = findNodeAffinity(affinities, sid)
   if (affinity?.strict && !affinity.nodes.some(({ node }) => online.includes(node))) {
     return { outcome: 'waits', code: 'strict', values: { rule: affinity.name } }
   }
 
-  const [apart] = resourceAffinitiesOf(affinities, 'apart', sid)
+  const [apart] = listResourceAffinities(affinities, 'apart', sid)
   if (apart) return { outcome: 'waits', code: 'apart', values: { rule: apart.name } }
   return { outcome: 'waits', code: 'no-node' }
 }

@@ -1,4 +1,4 @@
-import { type Quorum, quorumOf, quorumWithout, type Voters } from '../quorum.ts'
+import { computeQuorum, type Quorum, quorumWithout, type Voters } from '../quorum.ts'
 
 export type QuorumOutcome = 'kept' | 'lost' | 'unknown'
 
@@ -10,7 +10,7 @@ export const hasLoweredVotes = ({ quorate, present, needed }: Quorum): boolean =
  * expects fewer than are present, so quorum is lost for certain only without a majority of those.
  */
 export function predictQuorum(node: string, voters: Voters): QuorumOutcome {
-  const before = quorumOf(voters)
+  const before = computeQuorum(voters)
   const after = quorumWithout(node, voters)
   if (!hasLoweredVotes(before)) return after.quorate ? 'kept' : 'lost'
   return after.present * 2 > before.present ? 'unknown' : 'lost'

@@ -1,7 +1,7 @@
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, GuestConfig, Node, Proxmox } from '../../../proxmox/port.ts'
 import { sidOf } from '../../guests/ha-state.ts'
-import { type Intake, intakeOf } from '../receiving-nodes.ts'
+import { type Intake, judgeIntake } from '../receiving-nodes.ts'
 import { findBlocker, findStartBlockers, type StartBlocker } from './start-blockers.ts'
 import { readStartFacts } from './start-facts.ts'
 
@@ -79,7 +79,7 @@ export class StartBlockerCache {
   }
 
   #intakeOf(node: string): Intake {
-    return intakeOf({ nodes: this.#nodes }, node)
+    return judgeIntake({ nodes: this.#nodes }, node)
   }
 
   /** A node that is offline still counts: it may be back before HA chooses. */

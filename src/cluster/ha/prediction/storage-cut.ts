@@ -1,6 +1,6 @@
-import { numberOf } from '../../guests/ha-state.ts'
+import { vmidOfSid } from '../../guests/ha-state.ts'
 import type { ClusterModel, ModelGuest } from '../cluster-model.ts'
-import { type Impact, impactOf, type Prediction } from './impact.ts'
+import { type Impact, type Prediction, predictNodeLoss } from './impact.ts'
 
 /** How long a drill keeps a storage away from a node, in seconds: long enough to see that HA does not react. */
 export const holdSeconds = 90
@@ -30,7 +30,7 @@ function predictGuest({ sid, name, node, running, drives }: ModelGuest, { storag
 
   // CD drives are named only if no disk is lost.
   const namedDrives = lostDisks.length > 0 ? lostDisks : lostDrives
-  const values = { node, guest: numberOf(sid), keys: namedDrives.map(({ key }) => key).join(', '), storage }
+  const values = { node, guest: vmidOfSid(sid), keys: namedDrives.map(({ key }) => key).join(', '), storage }
 
   function predict(outcome: Prediction['outcome'], code: Prediction['code']): Prediction {
     return { sid, name, from: node, outcome, code, values }
@@ -45,7 +45,7 @@ function predictGuest({ sid, name, node, running, drives }: ModelGuest, { storag
 /** Predicts the loss of a storage for one node. Votes and memory do not change. */
 export function storageImpact(model: ClusterModel, loss: StorageLoss & { node: string }): Impact {
   const { node, storage } = loss
-  const { before: quorum, manager, isMaster } = impactOf(model, { node, kind: 'network' })
+  const { before: quorum, manager, isMaster } = predictNodeLoss(model, { node, kind: 'network' })
 
   const impact: Impact = {
     node,

@@ -4,10 +4,9 @@ import type { ProxmoxPort } from '../../../core/ports.ts'
 import type { Guest, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
 import type { HaSite } from '../../guests/ha-state.ts'
-import { type Affinities, affinitiesOf } from '../affinity.ts'
+import { type Affinities, toAffinities } from '../affinity.ts'
 import { findStartBlockers, type StartBlocker } from '../prediction/start-blockers.ts'
 import { readStartFacts } from '../prediction/start-facts.ts'
-
 
 /** What is known of a guest and of its cluster. Anything that could not be read is left out. */
 export interface WhyFacts {
@@ -95,7 +94,7 @@ export async function readWhyFacts(
   const facts: WhyFacts = {
     sid,
     entries: site.entries,
-    affinities: affinitiesOf(site),
+    affinities: toAffinities(site),
     ignored: listIgnoredRules(site),
     nodes,
     lost: [],

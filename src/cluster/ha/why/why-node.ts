@@ -2,10 +2,10 @@
 import {
   allowedNodes,
   companions,
+  findNodeAffinity,
+  listResourceAffinities,
   type NodeAffinity,
-  nodeAffinityOf,
   preferredNodes,
-  resourceAffinitiesOf,
 } from '../affinity.ts'
 import { receivingNodes } from '../receiving-nodes.ts'
 import { type Reason, reason } from './reason.ts'
@@ -33,7 +33,7 @@ export function explainNode(facts: WhyFacts): Reason[] {
   const maintenanceReasons = explainLeavingMaintenance(facts, node)
   if (maintenanceReasons.length > 0) return maintenanceReasons
 
-  const affinity = nodeAffinityOf(affinities, sid)
+  const affinity = findNodeAffinity(affinities, sid)
   return affinity ? explainByNodeAffinity(facts, node, affinity) : [explainWithoutNodeAffinity(facts, node)]
 }
 
@@ -62,7 +62,7 @@ function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffi
 }
 
 function explainWithoutNodeAffinity({ affinities, sid, entries }: WhyFacts, node: string): Reason {
-  const [togetherRule] = resourceAffinitiesOf(affinities, 'together', sid)
+  const [togetherRule] = listResourceAffinities(affinities, 'together', sid)
   const isOnSameNode = (otherSid: string) => entries.some((entry) => entry.sid === otherSid && entry.node === node)
   const companionSids = companions(affinities, sid).filter((otherSid) => otherSid !== sid && isOnSameNode(otherSid))
 
@@ -73,7 +73,7 @@ function explainWithoutNodeAffinity({ affinities, sid, entries }: WhyFacts, node
 /** Explains why HA finds no new node for a guest whose node has failed. */
 export function explainNoTarget(facts: WhyFacts, node: string): Reason {
   const { sid, affinities } = facts
-  const affinity = nodeAffinityOf(affinities, sid)
+  const affinity = findNodeAffinity(affinities, sid)
   const candidates = allowedNodes(affinities, sid, listAvailableNodes(facts))
 
   if (affinity?.strict && candidates.length === 0) {
@@ -105,7 +105,7 @@ function listAvailableNodes({ nodes, manager }: WhyFacts): string[] {
 
 function listSeparatedGuests({ affinities, sid, entries }: WhyFacts): SeparatedGuest[] {
   const guests: SeparatedGuest[] = []
-  for (const rule of resourceAffinitiesOf(affinities, 'apart', sid)) {
+  for (const rule of listResourceAffinities(affinities, 'apart', sid)) {
     for (const entry of entries) {
       if (entry.sid === undefined || entry.sid === sid) continue
       if (rule.sids.includes(entry.sid)) guests.push({ sid: entry.sid, node: entry.node, rule: rule.name })

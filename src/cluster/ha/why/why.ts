@@ -15,7 +15,7 @@ import { explainLeavingMaintenance, explainNode, explainNoTarget } from './why-n
  * cluster (no quorum, HA disarmed), the guest's HA state, and the rules that chose its node. If nothing explains it, the list
  * is empty.
  */
-export function whyOf(facts: WhyFacts): Reason[] {
+export function findReasons(facts: WhyFacts): Reason[] {
   const mainReasons = explainCluster(facts) ?? explainHaState(facts) ?? explainNode(facts)
   return [...explainLostDisks(facts), ...mainReasons, ...listAdditionalReasons(facts, mainReasons)]
 }

@@ -4,10 +4,10 @@ import { fill } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import type { RunContext } from '../../../core/worker.ts'
-import { kindOfSid, numberOf } from '../../guests/ha-state.ts'
+import { kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
 import { migrateGuest, migrationLine } from '../../guests/migration.ts'
 import type { Stay } from '../../ha/drain.ts'
-import { placeOf } from '../../ha/place.ts'
+import { readHaPlace } from '../../ha/place.ts'
 
 const startedWithinMs = 60_000
 export const movedWithinMs = 6 * 3600_000
@@ -34,7 +34,7 @@ export async function moveGuests(context: MoveContext, moves: readonly MoveFromN
   const failures = new Map<string, string>()
   for (const [i, move] of moves.entries()) {
     const round = i + 1
-    const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: numberOf(move.sid) }
+    const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }
     const readNode = async (): Promise<string> =>
       (await context.proxmox.resources()).guests.find(({ vmid }) => vmid === guest.vmid)?.node ?? ''
     if ((await context.step('look', readNode, round)) !== move.source) continue
@@ -65,7 +65,7 @@ async function migrateByHa(
   const request = {
     call: `POST /cluster/ha/resources/${sid}/migrate`,
     id: sid,
-    isDone: async () => (await placeOf(proxmox, sid))?.heading === target,
+    isDone: async () => (await readHaPlace(proxmox, sid))?.heading === target,
     async send() {
       const { blocking } = await proxmox.moveHaResource(sid, 'migrate', target)
       blockingSids = blocking.map((other) => other.sid)
@@ -74,7 +74,7 @@ async function migrateByHa(
   }
   await change('move', request, round)
   if (blockingSids.length > 0) return fill(texts.blocked, { sids: blockingSids.join(', ') })
-  const place = () => placeOf(proxmox, sid).catch(() => undefined)
+  const place = () => readHaPlace(proxmox, sid).catch(() => undefined)
   const hasStarted = async () => (await place())?.heading === target || undefined
   const hasArrived = async () => {
     const now = await place()
@@ -84,7 +84,7 @@ async function migrateByHa(
     if (!(await until(hasStarted, { everyMs: 1000, withinMs: startedWithinMs }))) return texts.dropped
     const end = await until(hasArrived, { everyMs: 1000, withinMs: movedWithinMs })
     if (!end) return texts.slow
-    return end.node === target ? undefined : fill(texts.failed, { guest: numberOf(sid) })
+    return end.node === target ? undefined : fill(texts.failed, { guest: vmidOfSid(sid) })
   }
   return step('moved', wait, round)
 }
@@ -102,12 +102,12 @@ export function kindOfMove({ sid, running, localDisks }: PlannedMove): 'cold' | 
 }
 
 export function describeStay({ sid, name, why, key }: Stay, node: string, { hosts }: Words): Field {
-  const reason = fill(hosts.stays[why], { key, node, guest: numberOf(sid) })
+  const reason = fill(hosts.stays[why], { key, node, guest: vmidOfSid(sid) })
   return { name: `${name} (${sid})`, value: fill(hosts.moves.stays, { why: reason }) }
 }
 
 /** The same migration in a shell. */
 export function moveLine(move: PlannedMove): string {
   if (move.ha) return `ha-manager migrate ${move.sid} ${move.target}`
-  return migrationLine({ kind: kindOfSid(move.sid), vmid: numberOf(move.sid) }, move)
+  return migrationLine({ kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }, move)
 }

@@ -1,6 +1,6 @@
 import { Refused } from '../../../core/errors.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
-import { quorumOf } from '../../ha/quorum.ts'
+import { computeQuorum } from '../../ha/quorum.ts'
 import { readVotersOf } from '../../ha/voters.ts'
 import { type JoiningHost, maxClockDifferenceSeconds, type TargetCluster } from './join-rules.ts'
 
@@ -74,7 +74,7 @@ export async function readTargetCluster(proxmox: ProxmoxPort, options: Options =
     readVotersOf(status, proxmox, options),
   ])
 
-  const { present, needed, expected } = quorumOf(voters)
+  const { present, needed, expected } = computeQuorum(voters)
   const hasMajorityAfterJoin = 2 * (present + 1) > expected + 1
 
   const memberInfo = info.members.find(({ name }) => name === member)

@@ -1,7 +1,7 @@
 import { Refused } from '../../../core/errors.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { readCeph } from '../../ceph/read.ts'
-import { redundancyOf } from '../../ceph/redundancy.ts'
+import { judgeRedundancy } from '../../ceph/redundancy.ts'
 import { sumVotes } from '../../ha/quorum.ts'
 
 /** Facts about a node that can be removed. */
@@ -110,7 +110,7 @@ async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: O
   if (cephNodes.includes(node)) {
     // The advice to destroy its OSDs is safe only when other nodes have all copies.
     const ceph = await readCeph(proxmox, options)
-    const mayLackCopies = ceph.state === 'running' ? redundancyOf(ceph.status) !== 'whole' : ceph.state !== 'absent'
+    const mayLackCopies = ceph.state === 'running' ? judgeRedundancy(ceph.status) !== 'whole' : ceph.state !== 'absent'
     throw new Refused(mayLackCopies ? 'leave-ceph-copies' : 'leave-ceph', { node })
   }
 }

@@ -7,7 +7,7 @@ import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { Refused } from '../../../core/errors.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
 import type { RunContext } from '../../../core/worker.ts'
-import { changesOf } from '../../incidents/separate-expected.ts'
+import { expectNodeLoss } from '../../incidents/separate-expected.ts'
 import { describeCheck } from '../check.ts'
 import { type DowntimeProbes, startProbes } from '../downtime-probes.ts'
 import { FailedStarts } from '../failed-starts.ts'
@@ -116,7 +116,7 @@ async function readBaseline(context: DrillContext) {
   }
 
   const guests = running.filter((guest) => guest.node === node)
-  const changes = changesOf(impact, { storages: facts.cut?.gone })
+  const changes = expectNodeLoss(impact, { storages: facts.cut?.gone })
   const stopsOsds = payload.kind !== 'storage' && reducesCopies(facts.cephLoss)
   return { baseline, guests, withinSeconds, clockNode, changes, stopsOsds }
 }

@@ -23,7 +23,7 @@ interface Sized {
 }
 
 /** The picture as a chart, wide enough for a phone held upright. */
-export function chartOf(picture: Picture): Sized {
+export function layOutDrillChart(picture: Picture): Sized {
   const { height, ...option } = picture.kind === 'bands' ? bandsChart(picture.bands) : trendChart(picture.trend)
   return { width, height, option: { animation: false, backgroundColor: '#ffffff', ...option } }
 }

@@ -2,7 +2,7 @@ import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { diskContent, storagesFor } from '../../../cluster/guests/create/choose-storage.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
-import { type Affinities, affinitiesOf, preferredNodes } from '../../../cluster/ha/affinity.ts'
+import { type Affinities, preferredNodes, toAffinities } from '../../../cluster/ha/affinity.ts'
 import { findStartBlockers, type StartBlocker } from '../../../cluster/ha/prediction/start-blockers.ts'
 import { readStartFacts } from '../../../cluster/ha/prediction/start-facts.ts'
 import { receivingNodes } from '../../../cluster/ha/receiving-nodes.ts'
@@ -82,8 +82,8 @@ export const ha: Check = {
 }
 
 async function readAffinities(proxmox: Proxmox): Promise<Affinities> {
-  if ((await proxmox.capabilities()).haRules) return affinitiesOf({ rules: await proxmox.haRules(), managed: [] })
-  return affinitiesOf({ groups: await proxmox.haGroups(), managed: await proxmox.haResources() })
+  if ((await proxmox.capabilities()).haRules) return toAffinities({ rules: await proxmox.haRules(), managed: [] })
+  return toAffinities({ groups: await proxmox.haGroups(), managed: await proxmox.haResources() })
 }
 
 function describe(

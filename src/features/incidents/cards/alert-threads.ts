@@ -2,7 +2,7 @@ import type { Conversation } from '../../../core/alerts.ts'
 import { isDirectMessage, type Speaker } from '../../../core/direct-messages.ts'
 import type { Incident, Incidents } from '../incidents.ts'
 import type { PageCard } from '../oncall/page-cards.ts'
-import { cardKey, incidentOf } from './post-incident.ts'
+import { cardKey, parseIncidentId } from './post-incident.ts'
 
 interface Options {
   incidents: Pick<Incidents, 'list' | 'ofCard'>
@@ -31,7 +31,7 @@ export class AlertThreads {
     const { incidents } = this.#options
     const { thread } = conversation
     if (thread === undefined) return undefined
-    if (incidentOf(thread) !== undefined) return incidents.ofCard(thread)
+    if (parseIncidentId(thread) !== undefined) return incidents.ofCard(thread)
 
     // Slack and Discord name a thread by their own id of its first message.
     const newest = await incidents.list({ most: mostSearched })

@@ -22,7 +22,7 @@ import { describeFailedNode, describeIncidentOutlook, type IncidentOutlook } fro
 
 /** The card of an incident as it is now: what is broken, what happens next, what to do, and buttons for what can be done. */
 export function incidentCard(incident: Incident, reader: Reader): Message {
-  const card: Message = { title: titleOf(incident, reader), state: stateOf(incident) }
+  const card: Message = { title: incidentTitle(incident, reader), state: incidentCardState(incident) }
   const event = mainEvent(incident)
   if (event) Object.assign(card, eventOf(event))
   if (incident.isNotice) return card
@@ -45,7 +45,7 @@ export const eventCard = (event: IncidentEvent, reader: Reader): Message => ({
 })
 
 /** What and on what: `Node pve1 offline: 1 VM affected, 1 recovered`. */
-export function titleOf(incident: Incident, reader: Reader): string {
+export function incidentTitle(incident: Incident, reader: Reader): string {
   const { more } = reader.words.incidents
   const event = mainEvent(incident)
   const line = event ? eventText(event, incident, reader) : incident.subject
@@ -135,7 +135,7 @@ function countGuests(guests: readonly Affected[], { words }: Reader): string {
   return fill(plural(types.has('ct') ? ct : vm, count), { count })
 }
 
-export function stateOf({ state, severity, isNotice, staleSince, problems }: Incident): State {
+export function incidentCardState({ state, severity, isNotice, staleSince, problems }: Incident): State {
   if (isNotice) return 'info'
   if (state === 'resolved') return 'ok'
   if (staleSince !== undefined) return 'stale'
@@ -197,7 +197,7 @@ function describeDowntimes({ affected }: Incident, { words }: Reader): string {
 
 /** The time is that of the first acknowledgement, so its person is named and not one who took over later. */
 function describeFirstAck(incident: Incident, reader: Reader): string {
-  const { mtta } = timesOf(incident)
+  const { mtta } = measureResponseTimes(incident)
   const person = incident.timeline.find(({ act }) => act?.kind === 'ack')?.act?.by
   if (mtta === undefined || !person) return ''
   return fill(reader.words.incidents.ackedAfter, { time: formatDuration(mtta), who: reader.nameOf(person) })
@@ -234,7 +234,7 @@ export function describeState({ state, ack, resolved, lastAt }: Incident, reader
 
 /** The answer to a typed acknowledgement. The incident's own card shows the rest, and nothing is repaired yet. */
 export const acknowledgedAnswer = (incident: Incident, reader: Reader): Message => ({
-  title: fill(reader.words.incidents.acknowledgedTitle, { title: titleOf(incident, reader) }),
+  title: fill(reader.words.incidents.acknowledgedTitle, { title: incidentTitle(incident, reader) }),
   state: 'info',
   text: describeState(incident, reader),
   incident: incident.id,
@@ -287,7 +287,7 @@ function notificationsText({ timeline }: Incident, reader: Reader): string {
 }
 
 /** Seconds from the creation of the incident until it was acknowledged (MTTA) and resolved (MTTR). */
-export function timesOf({ learntAt, firstAckAt, resolved }: Incident): { mtta?: number; mttr?: number } {
+export function measureResponseTimes({ learntAt, firstAckAt, resolved }: Incident): { mtta?: number; mttr?: number } {
   const secondsUntil = (at: string) => Math.max(0, Math.round((Date.parse(at) - Date.parse(learntAt)) / 1000))
 
   const times: { mtta?: number; mttr?: number } = {}

@@ -4,13 +4,13 @@ import type { CardClicks, Click, DispatchServices } from '../../../core/events.t
 import { fill, type Locale } from '../../../core/language.ts'
 import { lineOfAction, type Target } from '../../../core/message.ts'
 import { executeLine } from '../../../core/orders/execute.ts'
-import { localeOf } from '../../../core/orders/read-order.ts'
+import { readLocale } from '../../../core/orders/read-order.ts'
 import { requireRole } from '../../../core/orders/rights.ts'
 import { holds, type Role } from '../../../core/roles.ts'
 import { changeIncident } from '../incident-commands.ts'
 import { type Incident, isBroken, type PersonAction } from '../incidents.ts'
-import { takeOverAction, titleOf } from './incident-card.ts'
-import { readerOf } from './incident-lines.ts'
+import { incidentTitle, takeOverAction } from './incident-card.ts'
+import { createReader } from './incident-lines.ts'
 import { describeIncidentOutlook } from './incident-outlook.ts'
 import { askToResolve, closeQuestion, isResolveQuestion } from './resolve-question.ts'
 
@@ -106,7 +106,7 @@ async function answerQuestion(
   if (action !== 'confirm') throw new Refused('not-a-decision')
 
   await resolve()
-  const who = readerOf(services.words, services.access, locale).nameOf(identity)
+  const who = createReader(services.words, services.access, locale).nameOf(identity)
   await closeQuestion(clicked, fill(acts.resolve, { who }), locale, services)
 }
 
@@ -129,7 +129,7 @@ async function checkRole(clicked: Click, incident: Incident, { language }: Local
 
 /** Whether the card still suggests this command. */
 function isCommandOffered(command: string, incident: Incident, locale: Locale, services: DispatchServices): boolean {
-  const { commands } = describeIncidentOutlook(incident, readerOf(services.words, services.access, locale))
+  const { commands } = describeIncidentOutlook(incident, createReader(services.words, services.access, locale))
   return incident.state !== 'resolved' && commands.some(({ line }) => line === command)
 }
 
@@ -163,9 +163,9 @@ export async function noteForm(click: NoteClick, services: DispatchServices): Pr
   const incident = await incidents.ofCard(card)
   if (!incident || !(await rolesFor(click, incident, services)).some(isOperator)) return undefined
 
-  const locale = await localeOf(click, services)
+  const locale = await readLocale(click, services)
   const { incidents: say, actions } = words[locale.language]
-  const title = titleOf(incident, readerOf(words, access, locale))
+  const title = incidentTitle(incident, createReader(words, access, locale))
   return {
     card,
     action: 'note',

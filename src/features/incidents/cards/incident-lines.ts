@@ -15,7 +15,7 @@ export interface Reader {
   nameOf(identity: Identity): string
 }
 
-export const readerOf = (words: Record<Language, Words>, access: Access, { language, tz }: Locale): Reader => ({
+export const createReader = (words: Record<Language, Words>, access: Access, { language, tz }: Locale): Reader => ({
   words: words[language],
   language,
   tz,

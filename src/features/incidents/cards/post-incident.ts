@@ -17,7 +17,7 @@ const separator = '.'
 export const cardKey = (id: string, target: Target): string => `${id}${separator}${target.replace(':', separator)}`
 
 /** The incident id in a card's key. */
-export const incidentOf = (card: string): string | undefined => /^(i-[a-z0-9]+)\./.exec(card)?.[1]
+export const parseIncidentId = (card: string): string | undefined => /^(i-[a-z0-9]+)\./.exec(card)?.[1]
 
 /**
  * Posts or updates an incident's card in every channel of its cluster, and adds new entries to its thread. Can be repeated

@@ -2,8 +2,8 @@ import { CardStage } from '../../../core/cards/outbox.ts'
 import type { Click, DispatchServices } from '../../../core/events.ts'
 import { fill, type Locale } from '../../../core/language.ts'
 import type { Incident } from '../incidents.ts'
-import { titleOf } from './incident-card.ts'
-import { readerOf } from './incident-lines.ts'
+import { incidentTitle } from './incident-card.ts'
+import { createReader } from './incident-lines.ts'
 
 /**
  * The key of the card that asks whether to resolve an incident whose problems are not over: `i-4f2a9c.resolve.web.ops`. It
@@ -21,7 +21,7 @@ export async function askToResolve(
   { access, words, outbox }: DispatchServices,
 ): Promise<void> {
   const { actions, incidents } = words[locale.language]
-  const title = fill(incidents.resolveAsk, { title: titleOf(incident, readerOf(words, access, locale)) })
+  const title = fill(incidents.resolveAsk, { title: incidentTitle(incident, createReader(words, access, locale)) })
   const buttons = [
     { id: 'confirm', label: actions.resolve, style: 'danger' } as const,
     { id: 'cancel', label: actions.cancel } as const,

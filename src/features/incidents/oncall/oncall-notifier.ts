@@ -4,7 +4,7 @@ import type { Identity } from '../../../core/roles.ts'
 import type { CardStore } from '../../../engine/messaging/outbox.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import type { Seal } from '../../../engine/store/seal.ts'
-import { incidentCard, titleOf } from '../cards/incident-card.ts'
+import { incidentCard, incidentTitle } from '../cards/incident-card.ts'
 import type { Reader } from '../cards/incident-lines.ts'
 import type { Post } from '../cards/post-incident.ts'
 import type { Incident, Incidents } from '../incidents.ts'
@@ -133,7 +133,7 @@ export class OncallNotifier {
     const { posts, outbox } = this.#options
     const state = incident.severity === 'critical' ? 'failed' : 'warning'
     for (const { target, reader } of posts(incident.cluster)) {
-      const title = fill(reader.words.incidents.unanswered, { title: titleOf(incident, reader) })
+      const title = fill(reader.words.incidents.unanswered, { title: incidentTitle(incident, reader) })
       const message = { title, state, incident: incident.id } as const
       await outbox.put({ key: keyOf(page, target), target, message, order: 0 })
     }

@@ -10,7 +10,7 @@ import {
 } from '../../../engine/store/queues.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import type { Seal } from '../../../engine/store/seal.ts'
-import { titleOf } from '../cards/incident-card.ts'
+import { incidentTitle } from '../cards/incident-card.ts'
 import type { Reader } from '../cards/incident-lines.ts'
 import type { Incident, Incidents } from '../incidents.ts'
 import { type PagerEvent, PagerRefused, PagerUnavailable, type PagerUserAction } from './pagerduty.ts'
@@ -177,7 +177,7 @@ export class PagerSync {
     return {
       action,
       dedupKey: makeDedupKey(id, key),
-      summary: `${cluster}: ${plainMoments(titleOf(incident, this.#options.reader))}`,
+      summary: `${cluster}: ${plainMoments(incidentTitle(incident, this.#options.reader))}`,
       source: cluster,
       severity,
       timestamp: openedAt,

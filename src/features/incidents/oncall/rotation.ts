@@ -1,6 +1,6 @@
 import type { OncallPlan, Turns } from '../../../cluster/access/oncall-plan.ts'
 import type { Swap } from './oncall.ts'
-import { instantOf, minuteOf, wallOf } from './wall-clock.ts'
+import { fromWallClock, minuteOfDay, toWallClock } from './wall-clock.ts'
 
 const minuteMs = 60_000
 const dayMs = 24 * 60 * minuteMs
@@ -14,8 +14,8 @@ const localHandoff = (week: number, { handoff }: Turns) =>
 
 /** Who is on call by the rotation alone, and from when until when. Handoffs keep their local time across daylight saving time. */
 export function turnAt(at: number, turns: Turns, tz: string): { person: string; from: number; until: number } {
-  let week = Math.floor((wallOf(at, tz) - localHandoff(0, turns)) / weekMs)
-  const start = (weekNumber: number) => instantOf(localHandoff(weekNumber, turns), tz)
+  let week = Math.floor((toWallClock(at, tz) - localHandoff(0, turns)) / weekMs)
+  const start = (weekNumber: number) => fromWallClock(localHandoff(weekNumber, turns), tz)
   while (start(week) > at) week -= 1
   while (start(week + 1) <= at) week += 1
 
@@ -52,12 +52,12 @@ export function quietUntil(at: number, { quiet, tz }: Pick<OncallPlan, 'quiet' |
   if (!quiet) return undefined
 
   const { fromMinute, toMinute } = quiet
-  const minute = minuteOf(at, tz)
+  const minute = minuteOfDay(at, tz)
   const isWithinOneDay = fromMinute < toMinute
   const isQuiet = isWithinOneDay ? minute >= fromMinute && minute < toMinute : minute >= fromMinute || minute < toMinute
   if (!isQuiet) return undefined
 
-  const local = wallOf(at, tz)
+  const local = toWallClock(at, tz)
   const end = Math.floor(local / dayMs) * dayMs + toMinute * minuteMs
-  return instantOf(end > local ? end : end + dayMs, tz)
+  return fromWallClock(end > local ? end : end + dayMs, tz)
 }

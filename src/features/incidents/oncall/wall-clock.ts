@@ -7,7 +7,7 @@ const dayMs = 86_400_000
 const formats = new Map<string, Intl.DateTimeFormat>()
 
 /** The local time at a moment. */
-export function wallOf(at: number, tz: string): number {
+export function toWallClock(at: number, tz: string): number {
   // Swedish writes `2026-01-31 09:05:00`. Making a format takes long, so each is kept.
   const format =
     formats.get(tz) ?? new Intl.DateTimeFormat('sv-SE', { timeZone: tz, dateStyle: 'short', timeStyle: 'medium' })
@@ -19,16 +19,16 @@ export function wallOf(at: number, tz: string): number {
  * The moment of a local time: the first one if it occurs twice. A local time that daylight saving time skips counts as if the
  * clock had not been put forward.
  */
-export function instantOf(wall: number, tz: string): number {
-  const offset = (at: number) => wallOf(at, tz) - at
+export function fromWallClock(wall: number, tz: string): number {
+  const offset = (at: number) => toWallClock(at, tz) - at
   const before = wall - offset(wall - dayMs)
   const after = wall - offset(wall + dayMs)
-  const shown = [before, after].filter((at) => wallOf(at, tz) === wall)
+  const shown = [before, after].filter((at) => toWallClock(at, tz) === wall)
   return shown.length > 0 ? Math.min(...shown) : before
 }
 
 /** Minutes since local midnight. */
-export const minuteOf = (at: number, tz: string): number => {
-  const wall = wallOf(at, tz)
+export const minuteOfDay = (at: number, tz: string): number => {
+  const wall = toWallClock(at, tz)
   return Math.floor((wall - Math.floor(wall / dayMs) * dayMs) / 60_000)
 }

@@ -1,5 +1,5 @@
 import { isPaused, listCountedChecks } from '../../../cluster/ceph/problems.ts'
-import { redundancyOf } from '../../../cluster/ceph/redundancy.ts'
+import { judgeRedundancy } from '../../../cluster/ceph/redundancy.ts'
 import type { CephCheck, CephStatus } from '../../../proxmox/replies/ceph-status.ts'
 import type { CephSnapshot } from './poller.ts'
 
@@ -59,7 +59,7 @@ export function findProblems(
   if (reading.state === 'silent' && kind === 'ceph.unavailable') return [{ item: '', graceMs: urgentGraceMs }]
   if (reading.state !== 'running') return 'unknown'
   const { status } = reading
-  const redundancy = redundancyOf(status)
+  const redundancy = judgeRedundancy(status)
   switch (kind) {
     case 'ceph.unavailable': {
       const isStopped = redundancy === 'unavailable' || listCountedChecks(status).some(stopsAccess)

@@ -1,5 +1,5 @@
 import { type CephReader, type CephReading, chooseCephNode, isCephType, readCeph } from '../../../cluster/ceph/read.ts'
-import { redundancyOf } from '../../../cluster/ceph/redundancy.ts'
+import { judgeRedundancy } from '../../../cluster/ceph/redundancy.ts'
 import { type CephStorageUsage, readStorageUsage } from '../../../cluster/ceph/status/status-details.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
@@ -53,7 +53,7 @@ export class CephPoller {
     if (reading.state === 'absent') return {}
     const downOsds = await this.#readDownOsds(reading, status.members, options)
     // Ceph overstates the usage of a pool while copies are missing.
-    if (reading.state === 'running' && redundancyOf(reading.status) === 'whole')
+    if (reading.state === 'running' && judgeRedundancy(reading.status) === 'whole')
       await this.#refreshForecasts(watchedMs, options)
     this.#statusDueMs = watchedMs + statusEveryMs
     return { ceph: { reading, downOsds, storages: this.#storages } }
