@@ -1,5 +1,5 @@
 import { posix } from 'node:path'
-import { type Program, parseSync, Visitor } from 'oxc-parser'
+import { type EcmaScriptModule, type Program, parseSync, Visitor } from 'oxc-parser'
 
 export interface Import {
   /** As written. */
@@ -23,20 +23,32 @@ export interface Module {
 
 /** What one file imports and gives, read from its syntax tree; throws when it does not parse. */
 export function parseModule(path: string, source: string): Module {
-  const { program, module, errors } = parseSync(path, source)
-  if (errors[0]) throw new Error(`${path} does not parse: ${errors[0].message}`)
-  const exportNames = module.staticExports.flatMap(({ entries }) => entries.map(({ exportName }) => exportName))
+  const parsed = parseSync(path, source)
+  if (parsed.errors[0]) throw new Error(`${path} does not parse: ${parsed.errors[0].message}`)
+
+  // Building the syntax tree takes most of the time, and the module record is enough for most files.
+  const needsTree = /\benv\b|\b(?:import|require)\s*\(|^\s*export\b[^=(]*?\bfrom\s*['"]/m.test(source)
+  const imports = needsTree ? importsInTree(parsed.program) : staticImports(parsed.module, source)
+  const exportNames = parsed.module.staticExports.flatMap(({ entries }) => entries.map(({ exportName }) => exportName))
+
   return {
     path,
-    imports: importsOf(program).map((found) => ({ ...found, ...target(path, found.specifier) })),
-    readsEnvironment: readsEnvironment(program),
+    imports: imports.map((found) => ({ ...found, ...target(path, found.specifier) })),
+    readsEnvironment: needsTree && readsEnvironment(parsed.program),
     exportsDefault: exportNames.some(({ kind, name }) => String(kind) === 'Default' || name === 'default'),
   }
 }
 
 type Found = Pick<Import, 'specifier' | 'typeOnly' | 'lazy'>
 
-function importsOf(program: Program): Found[] {
+const staticImports = (module: EcmaScriptModule, source: string): Found[] =>
+  module.staticImports.map(({ start, moduleRequest }) => ({
+    specifier: moduleRequest.value,
+    typeOnly: source.startsWith('import type ', start),
+    lazy: false,
+  }))
+
+function importsInTree(program: Program): Found[] {
   const found: Found[] = []
   const add = (source: unknown, options: { typeOnly?: boolean; lazy?: boolean } = {}) => {
     const { typeOnly = false, lazy = false } = options
