@@ -13,8 +13,8 @@ const { createProgram }: typeof import('./app/cli/program.ts') = existsSync(bund
 const expectedErrors = ['UserError', 'ConfigFaults', 'NoPrivateRedis', 'StoreRefused']
 
 // `quorum help worker` is another way to write `quorum worker --help`.
-const [first, ...rest] = process.argv.slice(2)
-const words = first === undefined ? [] : first === 'help' ? [...rest, '--help'] : [first, ...rest]
+const typed = process.argv.slice(2)
+const words = typed[0] === 'help' ? [...typed.slice(1), '--help'] : typed
 
 createProgram()
   .parseAsync(words, { from: 'user' })
