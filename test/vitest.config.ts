@@ -41,7 +41,6 @@ export default defineConfig({
   root,
   plugins: [built],
   test: {
-    globalSetup: 'test/fixtures/build-program.ts',
     // These only end a test that hangs. On a busy machine, a story that takes 20 seconds alone takes a minute.
     testTimeout: 180_000,
     hookTimeout: 180_000,
@@ -63,7 +62,7 @@ export default defineConfig({
         },
       },
       // Each has a process of its own: the SDKs keep state in it, and some tests count what is left unhandled there.
-      { extends: true, test: { name: 'long', include: [long] } },
+      { extends: true, test: { name: 'long', include: [long], globalSetup: 'test/fixtures/build-program.ts' } },
     ],
   },
 })
