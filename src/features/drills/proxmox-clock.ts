@@ -12,21 +12,32 @@ export class ProxmoxClock {
     this.#isReal = isReal
   }
 
+  /** Records that Proxmox's clock showed `time` (seconds) at `readAt` (milliseconds of `performance.now()`). */
   read(time: number, readAt = performance.now()): void {
     this.#readings.push({ readAt, time })
+
+    // Keep just enough readings to span the interval, because older ones would hide a change of speed.
     while (this.#readings.length > 2 && readAt - this.#readings[1]!.readAt > minIntervalMs) this.#readings.shift()
   }
 
-  /** 0 if it was never read. */
+  /** The estimated time in seconds, or 0 before the first reading. */
   now(at = performance.now()): number {
     const last = this.#readings.at(-1)
-    return last === undefined ? 0 : last.time + ((at - last.readAt) / 1000) * this.#speed()
+    if (last === undefined) return 0
+
+    const elapsedSeconds = (at - last.readAt) / 1000
+    return last.time + elapsedSeconds * this.#estimateSpeed()
   }
 
-  #speed(): number {
-    const [first, last] = [this.#readings[0], this.#readings.at(-1)]
-    if (this.#isReal || !first || !last || last.readAt - first.readAt < minIntervalMs) return 1
-    const speed = ((last.time - first.time) * 1000) / (last.readAt - first.readAt)
+  #estimateSpeed(): number {
+    const first = this.#readings[0]
+    const last = this.#readings.at(-1)
+    if (this.#isReal || !first || !last) return 1
+
+    const intervalMs = last.readAt - first.readAt
+    if (intervalMs < minIntervalMs) return 1
+
+    const speed = ((last.time - first.time) * 1000) / intervalMs
     return speed < minSpeed ? 1 : speed
   }
 }

@@ -11,7 +11,7 @@ export interface Lease {
 
 /** The watcher's state as it was stored last. `append` accepts only changes to the newest revision. */
 export interface StoredState<S> {
-  /** Absent: none was stored yet, or it was forged. */
+  /** Missing if none was stored yet or if the stored one is forged. */
   state?: S
   revision: number
   /** Cursor of the newest event. */
@@ -36,7 +36,7 @@ export interface LoggedEvent {
 }
 
 /** Older events are deleted. */
-const mostEvents = 20_000
+const maxEvents = 20_000
 /** A shared snapshot, and the request for it, expire after this time. */
 const sharedForMs = 20_000
 /** A notification can be lost with the connection, so waiting readers also check this often. */
@@ -60,7 +60,7 @@ return 0`
 
 /**
  * Stores state and events together. Returns 0 and stores nothing if the lease or the revision is no longer the current one.
- * KEYS lease state events channel; ARGV lease revision state lastCursor mostEvents event…
+ * KEYS lease state events channel; ARGV lease revision state lastCursor maxEvents event…
  */
 const appendScript = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
@@ -108,6 +108,7 @@ export class EventLog<S extends object = object> {
     this.#seal = seal
     this.#track = seal.monitor.register('cluster-events', () => this.#readRevision())
     this.#base = `${prefix}:watch:${cluster}`
+
     const listeners = new Map([
       [this.#key('events'), this.#onEvent],
       [this.#key('wake'), this.#onWake],
@@ -116,6 +117,7 @@ export class EventLog<S extends object = object> {
     subscriber.on('message', (channel: string) => {
       for (const callback of listeners.get(channel) ?? []) callback()
     })
+
     // Notifications were missed while the connection was down.
     subscriber.on('ready', () => {
       for (const callback of this.#onEvent) callback()
@@ -138,13 +140,19 @@ export class EventLog<S extends object = object> {
     const [revision, sealed, last] = await this.#redis.hmget(this.#key('kept'), 'revision', 'memory', 'last')
     const position = { revision: Number(revision ?? 0), lastCursor: Number(last ?? 0) }
     if (!sealed) return position
-    const sealedFor = this.#position(position.revision, position.lastCursor)
+
+    const sealedFor = this.#sealContext(position.revision, position.lastCursor)
     const state = this.#seal.unwrap<S>('watch-memory', sealedFor, sealed)
-    if (state) this.#track(this.#base, { revision: position.revision })
-    return state ? { ...position, state } : { ...position, isForged: true }
+    if (!state) return { ...position, isForged: true }
+
+    this.#track(this.#base, { revision: position.revision })
+    return { ...position, state }
   }
 
-  /** Stores both in one step. Undefined, and nothing is stored, if the lease is lost or `stored` is not the newest. */
+  /**
+   * Stores the state and its events atomically, and returns what to pass as `stored` next time.
+   * Stores nothing and returns undefined if the lease is lost or `stored` is not the newest revision.
+   */
   async append(
     lease: Lease,
     stored: StoredState<S>,
@@ -153,21 +161,25 @@ export class EventLog<S extends object = object> {
   ): Promise<StoredState<S> | undefined> {
     const { revision, lastCursor } = stored
     const next = { state, revision: revision + 1, lastCursor: lastCursor + events.length }
-    const sealedState = this.#seal.wrap('watch-memory', this.#position(next.revision, next.lastCursor), state)
+    const sealedState = this.#seal.wrap('watch-memory', this.#sealContext(next.revision, next.lastCursor), state)
     const sealedEvents = events.map((event, i) =>
-      this.#seal.wrap('watch-event', this.#position(lastCursor + i + 1), event),
+      this.#seal.wrap('watch-event', this.#sealContext(lastCursor + i + 1), event),
     )
+
     const keys = ['lease', 'kept', 'stream', 'events'].map(this.#key)
-    const values = [lease.token, revision, sealedState, lastCursor, mostEvents, ...sealedEvents]
-    if ((await this.#redis.eval(appendScript, keys.length, ...keys, ...values)) !== 1) return undefined
+    const values = [lease.token, revision, sealedState, lastCursor, maxEvents, ...sealedEvents]
+    const reply = await this.#redis.eval(appendScript, keys.length, ...keys, ...values)
+    if (reply !== 1) return undefined
+
     this.#track(this.#base, { revision: next.revision })
     return next
   }
 
-  /** Undefined if the state or the newest event is missing. */
+  /** Lets the record monitor notice lost data: there is no revision if the state or the newest event is missing. */
   async #readRevision(): Promise<RecordState | undefined> {
     const [revision, last] = await this.#redis.hmget(this.#key('kept'), 'revision', 'last')
     if (!revision) return undefined
+
     const hasNewest = last === '0' || (await this.read(Number(last) - 1, 1)).length > 0
     return hasNewest ? { revision: Number(revision) } : undefined
   }
@@ -194,47 +206,52 @@ export class EventLog<S extends object = object> {
   }
 
   /** The events after a cursor (0: all that are stored), oldest first. Forged ones are skipped. */
-  async read(after: number, most = 100): Promise<LoggedEvent[]> {
-    for (let from = `${after}-0`; ; ) {
-      const rows = await this.#redis.xrange(this.#key('stream'), `(${from}`, '+', 'COUNT', most)
-      const found = rows.flatMap(([id, fields]) => {
+  async read(after: number, limit = 100): Promise<LoggedEvent[]> {
+    let afterId = `${after}-0`
+    for (;;) {
+      const rows = await this.#redis.xrange(this.#key('stream'), `(${afterId}`, '+', 'COUNT', limit)
+      const events = rows.flatMap(([id, fields]) => {
         const cursor = Number(id.split('-')[0])
-        const event = this.#seal.unwrap<ClusterEvent>('watch-event', this.#position(cursor), fields[1])
+        const event = this.#seal.unwrap<ClusterEvent>('watch-event', this.#sealContext(cursor), fields[1])
         return event ? [{ cursor, event }] : []
       })
-      if (found.length > 0 || rows.length < most) return found
-      from = rows.at(-1)![0]
+      if (events.length > 0 || rows.length < limit) return events
+
+      // The whole page was forged, so genuine events may follow it.
+      afterId = rows.at(-1)![0]
     }
   }
 
   /** Resolves when there is an event after the cursor, or when the signal aborts. */
   async wait(after: number, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      let check = () => {}
+      let wakeUp = () => {}
       const notified = new Promise<void>((resolve) => {
-        check = resolve
+        wakeUp = resolve
       })
-      const timer = setTimeout(check, checkEveryMs)
-      this.#onEvent.add(check)
-      signal.addEventListener('abort', check)
+      const timer = setTimeout(wakeUp, checkEveryMs)
+      this.#onEvent.add(wakeUp)
+      signal.addEventListener('abort', wakeUp)
+
       try {
-        if (Number((await this.#redis.hget(this.#key('kept'), 'last')) ?? 0) > after) return
+        const lastCursor = await this.#redis.hget(this.#key('kept'), 'last')
+        if (Number(lastCursor ?? 0) > after) return
         await notified
       } finally {
         clearTimeout(timer)
-        this.#onEvent.delete(check)
-        signal.removeEventListener('abort', check)
+        this.#onEvent.delete(wakeUp)
+        signal.removeEventListener('abort', wakeUp)
       }
     }
   }
 
-  /** False: another process holds the lease, and nothing was stored. */
+  /** Stores the poll unless another process holds the lease, and returns whether it did. */
   async recordPoll(lease: Lease, poll: Poll): Promise<boolean> {
     const sealed = this.#seal.wrap('watch-beat', this.#base, poll)
-    return (await this.#redis.eval(pollScript, 2, this.#key('lease'), this.#key('beat'), lease.token, sealed)) === 1
+    const reply = await this.#redis.eval(pollScript, 2, this.#key('lease'), this.#key('beat'), lease.token, sealed)
+    return reply === 1
   }
 
-  /** Undefined: the cluster was never polled. */
   async lastPoll(): Promise<Poll | undefined> {
     return this.#seal.unwrap('watch-beat', this.#base, await this.#redis.get(this.#key('beat')))
   }
@@ -259,5 +276,6 @@ export class EventLog<S extends object = object> {
     return () => this.#onWake.delete(callback)
   }
 
-  #position = (...numbers: number[]) => `${this.#base}#${numbers.join('.')}`
+  /** The position that an entry is sealed with, so that its seal is invalid anywhere else. */
+  #sealContext = (...numbers: number[]) => `${this.#base}#${numbers.join('.')}`
 }

@@ -1,3 +1,4 @@
+/** Follows Proxmox's HA manager from one poll to the next. The master is the node on which it is active. */
 import type { EventCollector } from './event-collector.ts'
 import { type ClusterSnapshot, isMasterWorking } from './snapshot.ts'
 import type { ManagerState, WatchState } from './state.ts'
@@ -5,7 +6,7 @@ import type { ManagerState, WatchState } from './state.ts'
 /** Answers that are older than a previous one are ignored for this long. After that, a clock must have been set back. */
 const ignoreOutdatedMs = 15_000
 /** Another node takes over about two minutes after the last sign of a master. */
-const takeOverMs = 150_000
+const masterTakeoverMs = 150_000
 
 /**
  * Reports a new master, a dead one, and HA that was disarmed or armed.
@@ -17,31 +18,33 @@ export function compareManager(
   collector: EventCollector,
 ): { ha: ManagerState; isCurrent: boolean } {
   const ha = { ...before.ha }
+
   const isCurrent = acceptTimestamp(ha, snapshot)
   if (isCurrent) {
-    const { master } = snapshot.manager!
-    if (master !== undefined && ha.master !== undefined && master !== ha.master) {
-      const route = { node: master, from: ha.master, to: master }
-      collector.report('master.changed', '', route, collector.managerTime)
-    }
-    // A master that is already dead in the first snapshot is not remembered, so its successor is no change.
-    if (master !== undefined && (ha.master !== undefined || isMasterWorking(snapshot))) ha.master = master
+    compareMaster(ha, snapshot, collector)
     compareArming(ha, snapshot, collector)
   }
   checkMasterAlive(ha, snapshot, collector)
+
   // The same node can become master again, which ends the problem just as a successor does.
   const isRevived = before.ha.isDeadReported && !ha.isDeadReported && ha.master === before.ha.master
   if (isRevived && isMasterWorking(snapshot)) {
     collector.report('master.back', '', { node: ha.master }, collector.managerTime)
   }
-  return { ha: JSON.stringify(ha) === JSON.stringify(before.ha) ? before.ha : ha, isCurrent }
+
+  const isUnchanged = JSON.stringify(ha) === JSON.stringify(before.ha)
+  return { ha: isUnchanged ? before.ha : ha, isCurrent }
 }
 
-/** False for an outdated answer: a node that has just rejoined may answer with the status from before it failed. */
+/**
+ * Stores the timestamp of the manager's status in `ha` and returns true, unless the status is missing or outdated.
+ * A node that has just rejoined may answer with the status from before it failed.
+ */
 function acceptTimestamp(ha: ManagerState, snapshot: ClusterSnapshot): boolean {
   const { manager } = snapshot
   // Once there was a master, its status always has a timestamp. Without one the node could not read it.
   if (!manager || (ha.master !== undefined && manager.timestamp === undefined)) return false
+
   const master = snapshot.ha?.find(({ type }) => type === 'master')
   // The timestamps of a master whose clock was ahead cannot be compared with those of its successor.
   const timestamp = master?.status.includes('time drift') ? 0 : (manager.timestamp ?? 0)
@@ -49,9 +52,21 @@ function acceptTimestamp(ha: ManagerState, snapshot: ClusterSnapshot): boolean {
     ha.outdatedSince ??= snapshot.watchedMs
     if (snapshot.watchedMs - ha.outdatedSince < ignoreOutdatedMs) return false
   }
+
   ha.timestamp = timestamp
   delete ha.outdatedSince
   return true
+}
+
+function compareMaster(ha: ManagerState, snapshot: ClusterSnapshot, collector: EventCollector): void {
+  const { master } = snapshot.manager!
+  if (master === undefined) return
+
+  if (ha.master !== undefined && master !== ha.master) {
+    collector.report('master.changed', '', { node: master, from: ha.master, to: master }, collector.managerTime)
+  }
+  // A master that is already dead in the first snapshot is not remembered, so its successor is no change.
+  if (ha.master !== undefined || isMasterWorking(snapshot)) ha.master = master
 }
 
 function compareArming(ha: ManagerState, snapshot: ClusterSnapshot, collector: EventCollector): void {
@@ -59,6 +74,7 @@ function compareArming(ha: ManagerState, snapshot: ClusterSnapshot, collector: E
   const wasDisarmed = ha.isDisarmed
   ha.isDisarmed = disarm !== undefined
   if (wasDisarmed === undefined || ha.isDisarmed === wasDisarmed) return
+
   if (disarm) collector.report('ha.disarmed', '', { values: { mode: disarm.mode } }, collector.managerTime)
   else collector.report('ha.armed', '', {}, collector.managerTime)
 }
@@ -66,16 +82,19 @@ function compareArming(ha: ManagerState, snapshot: ClusterSnapshot, collector: E
 /** Without a working master HA recovers nothing, however many nodes are online. */
 function checkMasterAlive(ha: ManagerState, snapshot: ClusterSnapshot, collector: EventCollector): void {
   if (!snapshot.ha) return
-  const entry = snapshot.ha.find(({ type }) => type === 'master')
+
+  const master = snapshot.ha.find(({ type }) => type === 'master')
   const hasGuests = snapshot.ha.some(({ type, requestState }) => type === 'service' && requestState !== 'ignored')
-  const isDead = hasGuests && (!entry || entry.status.includes('old timestamp'))
+  const isDead = hasGuests && (!master || master.status.includes('old timestamp'))
   if (!isDead) {
     delete ha.deadSince
     delete ha.isDeadReported
     return
   }
+
   ha.deadSince ??= snapshot.watchedMs
-  if (ha.isDeadReported || snapshot.watchedMs - ha.deadSince < takeOverMs) return
+  if (ha.isDeadReported || snapshot.watchedMs - ha.deadSince < masterTakeoverMs) return
+
   ha.isDeadReported = true
-  collector.report('master.dead', '', { node: entry?.node, raw: entry?.status })
+  collector.report('master.dead', '', { node: master?.node, raw: master?.status })
 }

@@ -1,3 +1,4 @@
+/** Proxmox shows where an HA guest is, but not how it got there. This file infers that from two successive snapshots. */
 import type { ManagedService } from '../../proxmox/port.ts'
 import type { Draft } from './copy-on-write.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
@@ -31,47 +32,61 @@ export const sourceOf = ({ old, nodes }: Pick<ServiceChange, 'old' | 'nodes'>): 
   old.node === undefined ? undefined : nodes.get(old.node)
 
 /**
- * Why a guest is on another node now, or still on the old one after a migration. `unwatched`: on another node, reason
- * unknown. Undefined: nothing to report. The first condition that applies decides.
+ * - `recovered`: HA restarted the guest after its node failed.
+ * - `moved`: it migrated.
+ * - `failed`: a migration ended with the guest still on the old node.
+ * - `unwatched`: it is on another node after a gap between snapshots, for an unknown reason.
  */
-export function explainNodeChange(change: ServiceChange): 'recovered' | 'moved' | 'failed' | 'unwatched' | undefined {
+type NodeChangeReason = 'recovered' | 'moved' | 'failed' | 'unwatched'
+
+/** Returns undefined if there is nothing to report. The first condition that applies decides. */
+export function explainNodeChange(change: ServiceChange): NodeChangeReason | undefined {
   const { old, now, snapshot, before } = change
   if (now.state === 'error' || old.state === 'error') return undefined
-  if (isFenced(old.state) && !isFenced(now.state)) {
-    return now.state === 'stopped' || now.state === 'freeze' ? undefined : 'recovered'
+
+  const hasFencingEnded = isFenced(old.state) && !isFenced(now.state)
+  if (hasFencingEnded) {
+    const staysDown = now.state === 'stopped' || now.state === 'freeze'
+    return staysDown ? undefined : 'recovered'
   }
+
   if (old.node === now.node) return hasMigrationFailed(change) ? 'failed' : undefined
+
   // While HA is disarmed, people may migrate guests; HA learns of it when it is armed again.
   if (before.ha.isDisarmed || snapshot.manager?.disarm) return undefined
+
   if (wasSourceOffline(change)) return 'recovered'
   if (snapshot.gapMs > unwatchedMs) return 'unwatched'
   if (isMigrating(old.state)) return isSourceFenced(change) ? 'recovered' : 'moved'
   if (isSourceLost(change)) return 'recovered'
+
   // HA only takes note of a stopped guest that a person migrated.
   return old.state === 'stopped' ? undefined : 'moved'
 }
 
-const hasMigrationFailed = ({ sid, old, now, before, snapshot }: ServiceChange): boolean =>
-  !before.tasks.busy?.includes(sid.split(':')[1]!) &&
-  isMigrating(old.state) &&
-  old.state !== 'request_start_balance' &&
-  settledStates.has(now.state) &&
-  snapshot.gapMs <= roundTripMs
+function hasMigrationFailed({ sid, old, now, before, snapshot }: ServiceChange): boolean {
+  const vmid = sid.split(':')[1]!
+  if (before.tasks.busy?.includes(vmid)) return false
 
-const isSourceLost = (change: ServiceChange): boolean => {
+  const wasMigrating = isMigrating(old.state) && old.state !== 'request_start_balance'
+  const isTooSoonForRoundTrip = snapshot.gapMs <= roundTripMs
+  return wasMigrating && settledStates.has(now.state) && isTooSoonForRoundTrip
+}
+
+function isSourceLost(change: ServiceChange): boolean {
   const source = sourceOf(change)
   return source !== undefined && !source.isOnline && source.ha !== 'maintenance'
 }
 
-/** Offline in both snapshots: no migration can have started there. */
-const wasSourceOffline = (change: ServiceChange): boolean => {
+/** No migration can have started on a node that is offline in both snapshots. */
+function wasSourceOffline(change: ServiceChange): boolean {
   const { old, before } = change
   const source = old.node === undefined ? undefined : before.nodes[old.node]
   return !isMigrating(old.state) && source?.isOnline === false && isSourceLost(change)
 }
 
-/** Offline for so long that the migration cannot have succeeded. */
-const isSourceFenced = (change: ServiceChange): boolean => {
+/** Whether the old node has been offline for so long that the migration cannot have succeeded. */
+function isSourceFenced(change: ServiceChange): boolean {
   const source = sourceOf(change)
   return source !== undefined && !source.isOnline && change.snapshot.watchedMs - source.since >= fencedAfterMs
 }

@@ -8,8 +8,8 @@ const stuckAfterMs = 10 * minuteMs
 /** A migration that a task is still working on may take this long: it copies memory and disks. */
 const longestMigrationMs = 120 * minuteMs
 
-/** HA states that must end → what `guest.stuck` names as the cause when they last too long. */
-const causes: Readonly<Record<string, string>> = {
+/** The temporary HA states, each with the cause that `guest.stuck` names when it lasts too long. */
+const causeByState: Readonly<Record<string, string>> = {
   migrate: 'moving',
   relocate: 'moving',
   fence: 'fencing',
@@ -17,7 +17,7 @@ const causes: Readonly<Record<string, string>> = {
   request_stop: 'stopping',
 }
 
-export const canGetStuck = (state: string): boolean => causes[state] !== undefined
+export const canGetStuck = (state: string): boolean => causeByState[state] !== undefined
 
 /** Reports guests that have been in a temporary HA state for too long, once per state. */
 export function reportStuckServices(
@@ -28,12 +28,17 @@ export function reportStuckServices(
 ): void {
   for (const sid of unsettled) {
     const service = services.get(sid)
-    const cause = causes[service?.state ?? '']
+    const cause = causeByState[service?.state ?? '']
     if (!service || !cause || service.isStuckReported) continue
+
     const isMigrating = cause === 'moving' && tasks.migrating.includes(sid)
     const durationMs = watchedMs - service.since
-    if (durationMs < (isMigrating ? longestMigrationMs : stuckAfterMs)) continue
+    const limitMs = isMigrating ? longestMigrationMs : stuckAfterMs
+    if (durationMs < limitMs) continue
+
+    // Guests are meant to stay frozen for as long as HA is disarmed.
     if (ha.isDisarmed && service.state === 'freeze') continue
+
     services.set(sid, { ...service, isStuckReported: true })
     collector.report('guest.stuck', sid, {
       guest: sid,

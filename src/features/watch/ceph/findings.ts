@@ -45,12 +45,14 @@ const nearlyFullCodes = ['OSD_NEARFULL', 'OSD_BACKFILLFULL', 'POOL_NEARFULL']
 /** Warnings that need a person. The others are advice, which `ceph status` shows. */
 const seriousCodes = ['MGR_DOWN', 'SLOW_OPS', 'MON_DISK_LOW', 'MON_CLOCK_SKEW', 'FS_WITH_FAILED_MDS', 'OSDMAP_FLAGS']
 
-const findingIf = (isFound: boolean, graceMs: number): Finding[] => (isFound ? [{ item: '', graceMs }] : [])
 const hasCheck = (status: CephStatus, codes: readonly string[]): boolean =>
   listCountedChecks(status).some(({ code }) => codes.includes(code))
 const stopsAccess = (check: CephCheck): boolean => check.code === 'MDS_ALL_DOWN' || isPaused(check)
 
-/** The problems of one kind. @param isOffline the incident of an offline node covers its OSDs and its monitor */
+/**
+ * The problems of one kind that a snapshot shows.
+ * @param isOffline the incident of an offline node covers its OSDs and its monitor
+ */
 export function findProblems(
   kind: ProblemKind,
   { reading, downOsds, storages }: CephSnapshot,
@@ -58,17 +60,20 @@ export function findProblems(
 ): Findings {
   if (reading.state === 'silent' && kind === 'ceph.unavailable') return [{ item: '', graceMs: urgentGraceMs }]
   if (reading.state !== 'running') return 'unknown'
+
   const { status } = reading
   const redundancy = judgeRedundancy(status)
   switch (kind) {
     case 'ceph.unavailable': {
       const isStopped = redundancy === 'unavailable' || listCountedChecks(status).some(stopsAccess)
-      return redundancy === 'unknown' && !isStopped ? 'unknown' : findingIf(isStopped, urgentGraceMs)
+      if (isStopped) return [{ item: '', graceMs: urgentGraceMs }]
+      return redundancy === 'unknown' ? 'unknown' : []
     }
     case 'ceph.full':
-      return findingIf(hasCheck(status, fullCodes), 0)
+      return hasCheck(status, fullCodes) ? [{ item: '', graceMs: 0 }] : []
     case 'ceph.degraded':
-      return redundancy === 'unknown' ? 'unknown' : findingIf(redundancy !== 'whole', graceMs)
+      if (redundancy === 'unknown') return 'unknown'
+      return redundancy === 'whole' ? [] : [{ item: '', graceMs }]
     case 'ceph.osd-down':
       if (downOsds === 'unknown') return 'unknown'
       return downOsds.map(({ id, node }): Finding => {
@@ -102,13 +107,17 @@ function findLackOfSpace(status: CephStatus, storages: CephSnapshot['storages'])
   if (status.checks.some(({ code }) => fullCodes.includes(code))) return [{ item: '', graceMs, isMinor: true }]
   if (hasCheck(status, nearlyFullCodes)) return [{ item: '', graceMs }]
   if (status.checks.some(({ code }) => nearlyFullCodes.includes(code))) return []
+
   if (storages === 'unknown') return 'unknown'
   const forecasts = storages.map(({ forecast }) => forecast)
   const [soonest] = forecasts.filter((forecast) => forecast.kind === 'fills').sort((a, b) => a.daysLeft - b.daysLeft)
   if (soonest && soonest.daysLeft <= fullSoonDays.ends) {
-    return [
-      { item: '', graceMs, values: { fullAtMs: soonest.fullAtMs }, isMinor: soonest.daysLeft > fullSoonDays.begins },
-    ]
+    const isMinor = soonest.daysLeft > fullSoonDays.begins
+    return [{ item: '', graceMs, values: { fullAtMs: soonest.fullAtMs }, isMinor }]
   }
-  return forecasts.some((forecast) => forecast.kind === 'unknown' && forecast.reason === 'unreadable') ? 'unknown' : []
+
+  const isHistoryUnreadable = forecasts.some(
+    (forecast) => forecast.kind === 'unknown' && forecast.reason === 'unreadable',
+  )
+  return isHistoryUnreadable ? 'unknown' : []
 }

@@ -13,6 +13,8 @@ export interface CephSnapshot {
   storages: CephStorageUsage[] | 'unknown'
 }
 
+type StorageRows = NonNullable<ClusterSnapshot['resources']>['storages']
+
 const statusEveryMs = 10_000
 const forecastEveryMs = 30 * 60_000
 /** How often a cluster without Ceph is asked whether it has one by now. A new Ceph storage ends the wait. */
@@ -21,10 +23,10 @@ const probeEveryMs = 10 * 60_000
 /** Reads Ceph for the watcher: its status, the list of OSDs only while one is down, and seldom the forecasts. */
 export class CephPoller {
   readonly #proxmox: CephRequests
-  #storageRows: NonNullable<ClusterSnapshot['resources']>['storages'] = []
+  #storageRows: StorageRows = []
   #hasSeenStorages = false
   #storages: CephSnapshot['storages'] = 'unknown'
-  /** In `ClusterSnapshot.watchedMs`. */
+  /** Both due times are on the clock of `ClusterSnapshot.watchedMs`. */
   #statusDueMs = probeEveryMs
   #forecastDueMs = 0
 
@@ -37,26 +39,32 @@ export class CephPoller {
     { watchedMs, resources, status }: ClusterSnapshot,
     options: CallOptions,
   ): Promise<Pick<ClusterSnapshot, 'ceph'>> {
-    if (resources) {
-      const rows = resources.storages.filter(({ type = '' }) => isCephType({ type }))
-      if (rows.length > this.#storageRows.length) {
-        this.#statusDueMs = 0
-        this.#forecastDueMs = 0
-      }
-      this.#storageRows = rows
-      this.#hasSeenStorages = true
-    }
+    if (resources) this.#updateStorageRows(resources.storages)
     if (watchedMs < this.#statusDueMs || !status || !this.#hasSeenStorages) return {}
+
     // No second round begins while this one waits for its answers.
     this.#statusDueMs = watchedMs + probeEveryMs
     const reading = await readCeph(this.#proxmox, options)
     if (reading.state === 'absent') return {}
+
     const downOsds = await this.#readDownOsds(reading, status.members, options)
     // Ceph overstates the usage of a pool while copies are missing.
-    if (reading.state === 'running' && judgeRedundancy(reading.status) === 'whole')
-      await this.#refreshForecasts(watchedMs, options)
+    const hasAllCopies = reading.state === 'running' && judgeRedundancy(reading.status) === 'whole'
+    if (hasAllCopies) await this.#refreshForecasts(watchedMs, options)
+
     this.#statusDueMs = watchedMs + statusEveryMs
     return { ceph: { reading, downOsds, storages: this.#storages } }
+  }
+
+  #updateStorageRows(storages: StorageRows): void {
+    const cephRows = storages.filter(({ type = '' }) => isCephType({ type }))
+    const hasNewStorage = cephRows.length > this.#storageRows.length
+    if (hasNewStorage) {
+      this.#statusDueMs = 0
+      this.#forecastDueMs = 0
+    }
+    this.#storageRows = cephRows
+    this.#hasSeenStorages = true
   }
 
   async #readDownOsds(
@@ -68,6 +76,7 @@ export class CephPoller {
     const { status } = reading
     if (status.upOsdCount === status.osdCount) return []
     if (!status.hasActiveManager) return 'unknown'
+
     try {
       const osds = await this.#proxmox.cephOsds(chooseCephNode(status, members), options)
       return osds.filter(({ isUp }) => !isUp).map(({ id, node }) => ({ id, node }))
@@ -80,6 +89,7 @@ export class CephPoller {
     const isNoneAvailable =
       this.#storageRows.length > 0 && this.#storageRows.every(({ status }) => status !== 'available')
     if (watchedMs < this.#forecastDueMs || isNoneAvailable) return
+
     this.#forecastDueMs = watchedMs + forecastEveryMs
     this.#storages = await readStorageUsage(this.#proxmox, this.#storageRows, options).catch(() => 'unknown' as const)
   }
