@@ -59,28 +59,31 @@ export default defineCommand({
       const people = plan.rotation?.everyone.join(', ') ?? ''
       throw new Refused('no-such-pair', { one: args.one, other: args.other, people })
     }
+
     const now = oncall.now()
     const swaps = [
-      { person: other, ...nextTurn(one, now, plan.rotation, plan.tz), by: asker.identity },
-      { person: one, ...nextTurn(other, now, plan.rotation, plan.tz), by: asker.identity },
+      { person: other, ...findNextTurn(one, now, plan.rotation, plan.tz), by: asker.identity },
+      { person: one, ...findNextTurn(other, now, plan.rotation, plan.tz), by: asker.identity },
     ]
-    const shows = swaps.map(({ person, from, until }) => ({
+    const fields = swaps.map(({ person, from, until }) => ({
       name: person,
       value: say('turn', { from: moment(from, asker), until: moment(until, asker) }),
     }))
+
     return act({
       title: say('title', { one, other }),
-      shows,
+      shows: fields,
       explain: { shell: [], clicks: [] },
       async act() {
         for (const swap of swaps) await oncall.addSwap(swap)
-        return { title: say('done', { one, other }), fields: shows }
+        return { title: say('done', { one, other }), fields }
       },
     })
   },
 })
 
-function nextTurn(person: string, now: number, turns: Turns, tz: string): { from: number; until: number } {
+/** Of a turn that has already begun, only the rest counts. */
+function findNextTurn(person: string, now: number, turns: Turns, tz: string): { from: number; until: number } {
   let turn = turnAt(now, turns, tz)
   while (turn.person !== person) turn = turnAt(turn.until, turns, tz)
   return { from: Math.max(now, turn.from), until: turn.until }

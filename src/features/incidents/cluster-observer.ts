@@ -32,17 +32,19 @@ export class ClusterObserver {
     this.#options = options
   }
 
-  /** The guests of these incidents now. Empty: they were read a moment ago, or cannot be read. */
+  /** Reads the guests of these incidents. The result is empty if they were read a moment ago or cannot be read. */
   async readIfDue(incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
     const { readCluster, signal } = this.#options
-    const [now, incidentNow] = [this.#options.now(), this.#options.incidentNow()]
+    const now = this.#options.now()
+    const incidentNow = this.#options.incidentNow()
     const elapsedMs = Math.max(now - this.#lastRefresh.now, incidentNow - this.#lastRefresh.incidentNow)
     if (incidents.length === 0 || elapsedMs < refreshEveryMs) return {}
     this.#lastRefresh = { now, incidentNow }
-    const wanted = new Set(incidents.flatMap(guestsOf))
+
+    const wanted = new Set(incidents.flatMap(listAffectedGuests))
     const isWanted = (guest: string): boolean => wanted.has(guest)
     return readCluster({ isWanted, timeoutMs: refreshTimeoutMs, signal }).then(
-      (reading) => doubtLostNodes(reading, incidents),
+      (reading) => distrustLostNodes(reading, incidents),
       () => ({}),
     )
   }
@@ -59,52 +61,67 @@ export class ClusterObserver {
     })
   }
 
-  /** The cluster now, and which guests ran before these events. Empty: the events are about neither guests nor nodes. */
+  /** Reads the cluster and which guests ran before these events, unless they are about neither guests nor nodes. */
   async readFor(events: readonly ClusterEvent[], incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
     const { readCluster, readWatchState, signal } = this.#options
     if (!events.some(needsReading)) return {}
+
     const open = incidents.filter(({ state }) => state !== 'resolved')
-    const wanted = new Set([...events.flatMap(({ guest }) => guest ?? []), ...open.flatMap(guestsOf)])
+    const wanted = new Set([...events.flatMap(({ guest }) => guest ?? []), ...open.flatMap(listAffectedGuests)])
     const isOutage = events.some(beginsOutage)
     const isWanted = (guest: string): boolean => isOutage || wanted.has(guest)
+
     const state = await readWatchState()
     const known = knownGuestsOf(state)
     try {
       const reading = await readCluster({ isWanted, timeoutMs: alertTimeoutMs, signal })
-      return { ...reading, guests: reading.guests.map((seen) => addHistory(seen, known.get(seen.guest))) }
+      return { ...reading, guests: reading.guests.map((observed) => addHistory(observed, known.get(observed.guest))) }
     } catch {
-      const guests = [...known].map(([guest, { name, node, haState, isRunning }]) => {
-        return { guest, name, node, haState, running: undefined, ranBefore: isRunning }
-      })
-      if (events.at(-1)?.kind !== 'cluster.unseen') return { guests, isQuorate: false }
-      const names = Object.keys(state.nodes ?? {}).sort()
-      return { guests, isQuorate: false, nodes: names.map((name) => ({ name, answers: false })) }
+      return recallCluster(state, known, events)
     }
   }
 }
 
-const guestsOf = ({ affected }: Incident): string[] => affected.map(({ guest }) => guest)
+/** Stands in for a cluster that cannot be read, with what the watcher last knew of it. */
+function recallCluster(
+  state: Partial<WatchState>,
+  known: ReadonlyMap<string, KnownGuest>,
+  events: readonly ClusterEvent[],
+): Partial<ClusterReading> {
+  const guests = [...known].map(([guest, { name, node, haState, isRunning }]) => {
+    return { guest, name, node, haState, running: undefined, ranBefore: isRunning }
+  })
+  if (events.at(-1)?.kind !== 'cluster.unseen') return { guests, isQuorate: false }
+
+  const nodeNames = Object.keys(state.nodes ?? {}).sort()
+  return { guests, isQuorate: false, nodes: nodeNames.map((name) => ({ name, answers: false })) }
+}
+
+const listAffectedGuests = ({ affected }: Incident): string[] => affected.map(({ guest }) => guest)
 
 const needsReading = (event: ClusterEvent): boolean =>
   event.guest !== undefined || event.kind.startsWith('node.') || isOutageEvent(event)
 
 /** A node that left while the others still had quorum shows its HA guests as stopped, although HA may have started them elsewhere. */
-function doubtLostNodes(reading: ClusterReading, incidents: readonly Incident[]): ClusterReading {
+function distrustLostNodes(reading: ClusterReading, incidents: readonly Incident[]): ClusterReading {
   if (reading.isQuorate) return reading
-  const lostNodes = new Set(incidents.filter((one) => hasProblem(one, `node ${one.node}`)).map(({ node }) => node))
-  const guests = reading.guests.map((seen) => {
-    const mayRunElsewhere = seen.haState !== undefined && seen.running === false && lostNodes.has(seen.node)
-    return mayRunElsewhere ? { ...seen, running: undefined, isUnreachable: true } : seen
+
+  const nodeFailures = incidents.filter((incident) => hasProblem(incident, `node ${incident.node}`))
+  const lostNodes = new Set(nodeFailures.map(({ node }) => node))
+  const guests = reading.guests.map((observed) => {
+    const mayRunElsewhere = observed.haState !== undefined && observed.running === false && lostNodes.has(observed.node)
+    return mayRunElsewhere ? { ...observed, running: undefined, isUnreachable: true } : observed
   })
   return { ...reading, guests }
 }
 
 /** Adds what Proxmox no longer shows after a failure. A guest of which nothing is known may have been running. */
-function addHistory(seen: ObservedGuest, known: KnownGuest | undefined): ObservedGuest {
-  const wasStopped = seen.stopRequestedAt !== undefined && seen.haState === undefined
-  if (wasStopped) return { ...seen, ranBefore: false }
-  if (seen.listedStatus === 'unknown') {
-    return { ...seen, name: known?.name ?? seen.name, ranBefore: known?.isRunning ?? true }
+function addHistory(observed: ObservedGuest, known: KnownGuest | undefined): ObservedGuest {
+  const wasStopped = observed.stopRequestedAt !== undefined && observed.haState === undefined
+  if (wasStopped) return { ...observed, ranBefore: false }
+
+  if (observed.listedStatus === 'unknown') {
+    return { ...observed, name: known?.name ?? observed.name, ranBefore: known?.isRunning ?? true }
   }
-  return { ...seen, ranBefore: seen.listedStatus !== 'stopped' || known?.isRunning === true }
+  return { ...observed, ranBefore: observed.listedStatus !== 'stopped' || known?.isRunning === true }
 }

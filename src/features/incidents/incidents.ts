@@ -1,3 +1,4 @@
+/** The data model of incidents, and the interface through which the rest of Quorum reads and changes them. */
 import type { ClusterEvent, Severity } from '../../core/cluster-events.ts'
 import type { Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -9,7 +10,7 @@ export type IncidentEvent = Omit<ClusterEvent, 'kind' | 'seenAt'> & { kind: stri
 export interface Act {
   /** `recovered`: all problems are over. `expired`: nobody renewed the acknowledgement. */
   kind: 'ack' | 'note' | 'resolve' | 'expired' | 'recovered'
-  /** Absent: it happened by itself. */
+  /** The person who did it, unless it happened automatically. */
   by?: Identity | undefined
   /** The person from whom an acknowledgement took the incident over. */
   from?: Identity | undefined
@@ -36,11 +37,11 @@ export interface Notification {
 export interface Entry {
   /** 1, 2, 3… in this incident. */
   seq: number
-  /** ISO 8601: an event's own time on Proxmox's clock; of people and time, ours. */
+  /** ISO 8601. Events carry the time of Proxmox's clock, all other entries that of ours. */
   at: string
   /** Its line in the thread: its own `seq`, or that of the first of many similar events that share a line. */
   line: number
-  /** How many entries share the line so far; absent: it has a line of its own. */
+  /** How many entries share the line so far. Set only if the line is shared. */
   crowd?: number
   event?: IncidentEvent
   act?: Act
@@ -52,11 +53,11 @@ export interface Affected {
   /** As HA names it: `vm:100`. */
   guest: string
   name?: string | undefined
-  /** Proxmox's HA state as last seen (`started`, `error`…); absent: not managed by HA, so nothing restarts it elsewhere. */
+  /** Proxmox's HA state as last seen (`started`, `error`…). A guest outside of HA has none, and nothing restarts it elsewhere. */
   haState?: string | undefined
   /** `down`: stopped, or its state is unknown. `off`: stopped on request, or deleted. */
   state: 'down' | 'running' | 'off'
-  /** ISO 8601, Proxmox's clock: when it last went down. Absent: when the incident began, or never. */
+  /** ISO 8601, Proxmox's clock: when it last went down. Not set if that was when the incident began, or never. */
   downSince?: string | undefined
   /** When its node failed, it was known that HA cannot start it on another one. */
   isTied?: boolean | undefined
@@ -103,7 +104,7 @@ export interface Problem {
   node?: string | undefined
   /** No event ends it, so a person must resolve the incident. */
   byHand?: true | undefined
-  /** ISO 8601: when it ended; absent: it is active. */
+  /** ISO 8601: when it ended. The problem is active until this is set. */
   over?: string
 }
 
@@ -159,8 +160,9 @@ export interface Incident {
   resolved?: { at: string; by?: Identity } | undefined
   /** ISO 8601: since when the cluster cannot be read, so that what the card shows may be old. */
   staleSince?: string | undefined
-  /** Oldest first. `left`: how many entries were removed from the middle of a very long one. */
+  /** Oldest first. */
   timeline: Entry[]
+  /** How many entries were removed from the middle of a very long timeline. */
   left?: number
 }
 
@@ -202,7 +204,7 @@ export interface Incidents {
     action: PersonAction,
     where: { target?: Target | undefined; card?: string | undefined },
   ): Promise<ActionResult>
-  /** Adds a notification to the timeline. False: there is no such incident. */
+  /** Adds a notification to the timeline, and returns whether the incident exists. */
   recordNotification(id: string, notification: Notification): Promise<boolean>
   /**
    * The incidents that changed after position `after` (0: all), each once in its newest state, the oldest change first.

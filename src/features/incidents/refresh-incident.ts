@@ -3,7 +3,7 @@ import { expireAcknowledgement } from './alerts.ts'
 import { resolveIfOver } from './apply-events.ts'
 import { isGuestProblem } from './effects.ts'
 import { followGuests, forgetGuestStates } from './follow-guests.ts'
-import { type Affected, type Incident, isActive } from './incidents.ts'
+import { type Affected, type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { Window } from './oncall/oncall.ts'
 import { followsGuests, hasProblem, isOutage, updateOutage } from './outage.ts'
@@ -14,9 +14,9 @@ import { later, msBetween, raiseVersion } from './timeline.ts'
 export interface Observation extends Partial<ClusterReading> {
   /** Milliseconds, the clock of incidents. */
   now: number
-  /** ISO 8601: since when no node with quorum answers. Undefined: one does, or it is too early to say. */
+  /** ISO 8601: since when no node with quorum answers. Not set while one does, or while it is too early to say. */
   staleSince?: string | undefined
-  /** ISO 8601, Proxmox's clock: the time of this observation. Undefined: the cluster is not being watched. */
+  /** ISO 8601, Proxmox's clock: the time of this observation. Set only while the cluster is being watched. */
   seenAt?: string | undefined
   /** No node has answered for some seconds. */
   isUnseen?: boolean
@@ -30,17 +30,22 @@ export interface Observation extends Partial<ClusterReading> {
  */
 export function refreshIncident(incident: Incident, observation: Observation): Incident {
   if (incident.state === 'resolved') return incident
+
   const { now, staleSince, seenAt, isUnseen, windows = [] } = observation
   let next = markStale(expireAcknowledgement(incident, now), staleSince)
   if (seenAt !== undefined) {
     const at = later(seenAt, next.lastAt)
     next = isUnseen ? forgetGuestStates(next, at) : followGuests(next, observation, at)
     next = updateOutage(next, observation, at)
+
     // Missing data never resolves an incident.
     if (staleSince === undefined) {
-      next = resolveIfOver(endGuestProblems(markOverdue(next, at), observation, at), observation, at)
+      next = markOverdue(next, at)
+      next = endGuestProblems(next, observation, at)
+      next = resolveIfOver(next, observation, at)
     }
   }
+
   next = labelMaintenance(next, windows, now)
   return next === incident ? incident : raiseVersion(next)
 }
@@ -54,8 +59,8 @@ export function needsGuests(incident: Incident): boolean {
 
 function markStale(incident: Incident, since: string | undefined): Incident {
   // An incident about lost quorum or lost connections says so itself.
-  const saysSo = isOutage(incident) && (hasProblem(incident, 'quorum') || hasProblem(incident, 'unseen'))
-  const staleSince = saysSo ? undefined : since
+  const explainsStaleness = isOutage(incident) && (hasProblem(incident, 'quorum') || hasProblem(incident, 'unseen'))
+  const staleSince = explainsStaleness ? undefined : since
   const isUnchanged = (incident.staleSince === undefined) === (staleSince === undefined)
   return isUnchanged ? incident : { ...incident, staleSince }
 }
@@ -67,8 +72,8 @@ const isAwaitingRecovery = ({ haState }: Affected): boolean => haState === 'star
 
 /** Marks the incident if HA should have restarted the guests of the failed node by now. */
 function markOverdue(incident: Incident, at: string): Incident {
-  const failed = incident.problems.find((problem) => problem.key === `node ${incident.node}` && isActive(problem))
-  const isLate = failed !== undefined && msBetween(failed.at, at) > recoveredWithinMs
+  const nodeFailure = incident.problems.find((problem) => problem.key === `node ${incident.node}` && isActive(problem))
+  const isLate = nodeFailure !== undefined && msBetween(nodeFailure.at, at) > recoveredWithinMs
   const overdue = isLate && guestsStillDown(incident).some(isAwaitingRecovery) ? true : undefined
   return overdue === incident.overdue ? incident : { ...incident, overdue }
 }
@@ -79,7 +84,11 @@ const listLagMs = 30_000
 /** Ends the problems of guests that run again. */
 function endGuestProblems(incident: Incident, { guests }: Observation, at: string): Incident {
   if (!guests || msBetween(incident.lastAt, at) < listLagMs) return incident
-  const ended = new Set(guests.filter(isSettled).map(({ guest }) => `guest ${guest}`))
-  const problems = incident.problems.map((one) => (isActive(one) && ended.has(one.key) ? { ...one, over: at } : one))
-  return problems.every((one, i) => one === incident.problems[i]) ? incident : { ...incident, problems }
+
+  const endedKeys = new Set(guests.filter(isSettled).map(({ guest }) => `guest ${guest}`))
+  const hasEnded = (problem: Problem): boolean => isActive(problem) && endedKeys.has(problem.key)
+  if (!incident.problems.some(hasEnded)) return incident
+
+  const problems = incident.problems.map((problem) => (hasEnded(problem) ? { ...problem, over: at } : problem))
+  return { ...incident, problems }
 }

@@ -3,6 +3,11 @@ import type { Secret } from '../../../core/secret.ts'
 import type { CardStore } from '../../../engine/messaging/outbox.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 
+interface WatchedCluster {
+  polledAt: number | undefined
+  pollMs: number
+}
+
 interface Options {
   redis: Redis
   prefix: string
@@ -10,15 +15,18 @@ interface Options {
   cards: Pick<CardStore, 'get'>
   everyMs: number
   /** When each cluster was polled last, and how often it should be. */
-  watched(): Promise<readonly { polledAt: number | undefined; pollMs: number }[]>
+  watched(): Promise<readonly WatchedCluster[]>
   /** Sends the heartbeat to the external monitor. */
   send(): Promise<void>
   now(): number
 }
 
-/** The probe has a platform of its own, so that it does not wait behind the messages of a chat platform. */
+/**
+ * The probe is a message that is sent only to test the way through Redis and the bot. Its title is the time of sending.
+ * It has a platform of its own, so that it does not wait behind the messages of a chat platform.
+ */
 export const probePlatform = 'probe'
-const probe = 'heartbeat'
+const probeKey = 'heartbeat'
 /** A shorter interval also means that problems stop the heartbeat sooner. */
 const lateAfterMs = (everyMs: number) => Math.min(30_000, 2 * everyMs)
 
@@ -45,13 +53,15 @@ export class Heartbeat {
     return Math.min(this.#options.everyMs / 4, 5000)
   }
 
-  /** Sends a heartbeat if all is well and no worker has sent one in this period. True: it was sent. */
+  /** Sends a heartbeat if all is well and no worker has sent one in this period. Returns whether it did. */
   async sendIfDue(): Promise<boolean> {
     const { redis, prefix, everyMs, send } = this.#options
-    await this.#probe()
+    await this.#sendProbe()
     if (!(await this.isWell())) return false
+
     const reserved = await redis.set(`${prefix}:heartbeat`, '1', 'PX', Math.max(1, everyMs - 50), 'NX')
     if (reserved !== 'OK') return false
+
     try {
       await send()
     } catch (error) {
@@ -63,27 +73,35 @@ export class Heartbeat {
   }
 
   /** Sends the next probe when the last one has arrived. */
-  async #probe(): Promise<void> {
+  async #sendProbe(): Promise<void> {
     const { outbox, cards, now } = this.#options
-    const card = await cards.get(probe)
-    if (card && card.sent !== card.version) return
-    const at = now()
-    const message = { title: String(at), state: 'ok' } as const
-    await outbox.put({ key: probe, target: `${probePlatform}:${probe}`, message, order: at })
+    const card = await cards.get(probeKey)
+    const isUnderWay = card && card.sent !== card.version
+    if (isUnderWay) return
+
+    const nowMs = now()
+    const message = { title: String(nowMs), state: 'ok' } as const
+    await outbox.put({ key: probeKey, target: `${probePlatform}:${probeKey}`, message, order: nowMs })
   }
 
   /** Whether every cluster is polled and the probes arrive. */
   async isWell(): Promise<boolean> {
     const { cards, watched, now, everyMs } = this.#options
-    const at = now()
+    const nowMs = now()
     const lateMs = lateAfterMs(everyMs)
-    const isLate = ({ polledAt, pollMs }: { polledAt: number | undefined; pollMs: number }) =>
-      polledAt === undefined || at - polledAt > Math.max(lateMs, pollMs * 5)
-    if ((await watched()).some(isLate)) return false
-    const card = await cards.get(probe)
+
+    const isPollLate = ({ polledAt, pollMs }: WatchedCluster) =>
+      polledAt === undefined || nowMs - polledAt > Math.max(lateMs, pollMs * 5)
+    const clusters = await watched()
+    if (clusters.some(isPollLate)) return false
+
+    const card = await cards.get(probeKey)
     if (!card || card.sent === 0) return false
+    if (card.sent === card.version) return true
+
     // A probe may still be on its way, but not for long.
-    return card.sent === card.version || at - Number(card.message.title) <= lateMs
+    const sentAtMs = Number(card.message.title)
+    return nowMs - sentAtMs <= lateMs
   }
 }
 
@@ -97,7 +115,9 @@ export async function sendHeartbeat(url: Secret): Promise<void> {
     await response.body?.cancel()
     return response
   }
-  const posted = await request('POST')
-  const { ok, status } = [404, 405].includes(posted.status) ? await request('GET') : posted
-  if (!ok) throw new Error(`the heartbeat monitor answered with HTTP ${status}`)
+
+  let response = await request('POST')
+  const lacksPostRoute = response.status === 404 || response.status === 405
+  if (lacksPostRoute) response = await request('GET')
+  if (!response.ok) throw new Error(`the heartbeat monitor answered with HTTP ${response.status}`)
 }

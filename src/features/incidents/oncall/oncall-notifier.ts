@@ -20,12 +20,12 @@ interface Options {
   oncall: Oncall
   outbox: Outbox
   cards: CardStore
-  /** A person's accounts, in the order in which to try them. Empty: they cannot be reached. */
+  /** A person's accounts, in the order in which to try them. A person who cannot be reached has none. */
   accountsOf(person: string): readonly Identity[]
   /** The person's language and time zone. */
   readerOf(person: string, account: Identity): Promise<Reader>
   posts(cluster: string): readonly Post[]
-  /** Sends changes of an incident to the pager; true: there are none. Absent: no pager is configured. */
+  /** Sends changes of an incident to the pager, if one is configured. Returns whether none is left to send. */
   updatePager?: ((incident: Incident, context: OncallContext) => Promise<boolean>) | undefined
   log: { error(about: object, text: string): void }
 }
@@ -48,7 +48,7 @@ const acceptedWithinMs = 30_000
 const giveUpAfterMs = 24 * 3600_000
 /** Direct messages about a resolved incident are updated for this long. */
 const updateResolvedForMs = 24 * 3600_000
-const mostChanges = 200
+const changesPerRead = 200
 
 /**
  * Notifies the people on call, in every worker. Whom and when follows from the incident and the time alone (`pagesDue`), and
@@ -61,7 +61,7 @@ export class OncallNotifier {
   readonly #incidents = new Map<string, Incident>()
   /** Incidents whose direct messages do not show their last change yet. */
   readonly #outdatedIds = new Set<string>()
-  /** Position in the changes of incidents. */
+  /** How far the log of changed incidents has been read. */
   #seq = 0
 
   constructor(options: Options) {
@@ -73,11 +73,13 @@ export class OncallNotifier {
     const { oncall, updatePager, log } = this.#options
     await this.#readChanges()
     const context = await readOncallContext(oncall)
+
     for (const incident of this.#incidents.values()) {
       // An error with one incident must not stop the notifications of the others.
       try {
         if (this.#outdatedIds.has(incident.id)) await this.#updateMessages(incident)
         this.#outdatedIds.delete(incident.id)
+
         const isPagerDone = !updatePager || (await updatePager(incident, context))
         for (const page of pagesDue(incident, context)) await this.#send(page, incident.id)
         if (incident.state === 'resolved' && isPagerDone) this.#incidents.delete(incident.id)
@@ -85,19 +87,23 @@ export class OncallNotifier {
         log.error({ incident: incident.id, err: error }, 'people on call could not be notified')
       }
     }
+
     await this.#checkPending()
   }
 
   async #readChanges(): Promise<void> {
     const { incidents, oncall } = this.#options
     for (;;) {
-      const { seq, incidents: changed } = await incidents.changed(this.#seq, mostChanges)
+      const { seq, incidents: changed } = await incidents.changed(this.#seq, changesPerRead)
       for (const incident of changed) {
         const { id, resolved } = incident
-        if (resolved !== undefined && oncall.now() - Date.parse(resolved.at) > updateResolvedForMs) continue
+        const isLongResolved = resolved !== undefined && oncall.now() - Date.parse(resolved.at) > updateResolvedForMs
+        if (isLongResolved) continue
+
         this.#outdatedIds.add(id)
         this.#incidents.set(id, incident)
       }
+
       if (seq === this.#seq) return
       this.#seq = seq
     }
@@ -117,16 +123,20 @@ export class OncallNotifier {
     await outbox.put({ key, target: identity, message, order: incident.version, language: reader.language })
   }
 
-  async #send({ id: page, person }: Page, id: string): Promise<void> {
+  /** Sends a page once: to its person, or to the channels if it has none. */
+  async #send({ id: page, person }: Page, incidentId: string): Promise<void> {
     const { redis, incidents, oncall } = this.#options
-    const sent = this.#key(`paged:${id}`)
-    if ((await redis.sismember(sent, page)) === 1) return
+    const sentPagesKey = this.#key(`paged:${incidentId}`)
+    const isSent = (await redis.sismember(sentPagesKey, page)) === 1
+    if (isSent) return
+
     // Somebody may have acknowledged it a moment ago.
-    const incident = await incidents.get(id)
+    const incident = await incidents.get(incidentId)
     if (incident?.state !== 'open') return
+
     if (person === undefined) await this.#notifyChannels(page, incident)
-    else await this.#tryNextAccount({ incident: id, page, person, at: oncall.now(), tried: 0 }, incident)
-    await redis.multi().sadd(sent, page).expire(sent, keepPagesSeconds).exec()
+    else await this.#tryNextAccount({ incident: incidentId, page, person, at: oncall.now(), tried: 0 }, incident)
+    await redis.multi().sadd(sentPagesKey, page).expire(sentPagesKey, keepPagesSeconds).exec()
   }
 
   async #notifyChannels(page: string, incident: Incident): Promise<void> {
@@ -135,7 +145,7 @@ export class OncallNotifier {
     for (const { target, reader } of posts(incident.cluster)) {
       const title = fill(reader.words.incidents.unanswered, { title: incidentTitle(incident, reader) })
       const message = { title, state, incident: incident.id } as const
-      await outbox.put({ key: keyOf(page, target), target, message, order: 0 })
+      await outbox.put({ key: toMessageKey(page, target), target, message, order: 0 })
     }
   }
 
@@ -144,7 +154,8 @@ export class OncallNotifier {
     const { person, page, tried } = pending
     const identity = accountsOf(person)[tried]
     if (identity === undefined) return this.#recordFailure(pending)
-    const card = { key: keyOf(page, identity), person, identity }
+
+    const card = { key: toMessageKey(page, identity), person, identity }
     await addPageCard(incident.id, card, this.#options)
     await this.#putMessage(card, incident)
     await this.#storePending({ ...pending, tried: tried + 1 })
@@ -158,15 +169,18 @@ export class OncallNotifier {
   async #recordFailure(pending: PendingPage): Promise<void> {
     const { page, person, incident, tried, failed } = pending
     if (failed) return
+
     const notification = { how: 'person', to: person, result: 'failed', once: `${page}.failed` } as const
     await this.#options.incidents.recordNotification(incident, notification)
+
     // The platform may still accept a message later, which is then recorded as delivered.
     if (tried > 0) await this.#storePending({ ...pending, failed: true })
   }
 
   async #checkPending(): Promise<void> {
     const { redis, log } = this.#options
-    for (const [page, sealed] of Object.entries(await redis.hgetall(this.#key('pending')))) {
+    const sealedByPage = await redis.hgetall(this.#key('pending'))
+    for (const [page, sealed] of Object.entries(sealedByPage)) {
       await this.#checkPage(page, sealed).catch((err) =>
         log.error({ page, err }, 'a direct message could not be checked'),
       )
@@ -177,7 +191,9 @@ export class OncallNotifier {
     const { redis, seal, oncall, incidents } = this.#options
     const pending = seal.unwrap<PendingPage>('oncall-pending', page, sealed)
     const waitedMs = oncall.now() - (pending?.at ?? 0)
-    if (!pending || waitedMs > giveUpAfterMs || (await this.#recordDelivery(pending))) {
+    const isFinished = !pending || waitedMs > giveUpAfterMs || (await this.#recordIfDelivered(pending))
+
+    if (isFinished) {
       await redis.hdel(this.#key('pending'), page)
     } else if (waitedMs >= acceptedWithinMs * pending.tried) {
       const incident = await incidents.get(pending.incident)
@@ -185,12 +201,13 @@ export class OncallNotifier {
     }
   }
 
-  /** False: no platform has accepted the message yet. */
-  async #recordDelivery({ page, person, tried, incident }: PendingPage): Promise<boolean> {
+  /** Returns whether a platform has accepted the message, and if so adds that to the incident's timeline. */
+  async #recordIfDelivered({ page, person, tried, incident }: PendingPage): Promise<boolean> {
     const { accountsOf, cards, incidents } = this.#options
     for (const identity of accountsOf(person).slice(0, tried)) {
-      const card = await cards.get(keyOf(page, identity))
+      const card = await cards.get(toMessageKey(page, identity))
       if (!card?.posted) continue
+
       const to = `${person} (${identity.split(':')[0]})`
       const notification = { how: 'person', to, result: 'delivered', once: `${page}.delivered` } as const
       await incidents.recordNotification(incident, notification)
@@ -200,4 +217,4 @@ export class OncallNotifier {
   }
 }
 
-const keyOf = (page: string, target: string) => `${page}.${target.replace(':', '.')}`
+const toMessageKey = (page: string, target: string) => `${page}.${target.replace(':', '.')}`
