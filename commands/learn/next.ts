@@ -63,20 +63,23 @@ export default defineCommand({
     const { say, services } = context
     const { language } = context.asker
     const progress = requireStudent(services).progress()
-    const open = findOpenLesson(progress)
-    if (open && !hasPassed(progress, open)) {
-      if (resultOf(progress, open).isTaskDone) return answer(questionCard(open, language))
-      throw new Refused('lesson-not-passed', { number: lessonNumber(open) })
+
+    const openLesson = findOpenLesson(progress)
+    if (openLesson && !hasPassed(progress, openLesson)) {
+      if (resultOf(progress, openLesson).isTaskDone) return answer(questionCard(openLesson, language))
+      throw new Refused('lesson-not-passed', { number: lessonNumber(openLesson) })
     }
-    const next = findNextLesson(progress)
-    if (next) return planLesson(next, context)
-    const extras = lessons
+
+    const nextLesson = findNextLesson(progress)
+    if (nextLesson) return planLesson(nextLesson, context)
+
+    const optionalLessons = lessons
       .filter((lesson) => !hasPassed(progress, lesson))
       .map((lesson) => say('extra', { title: lesson.text[language].title, number: lessonNumber(lesson) }))
     return answer({
       title: say('complete', { count: requiredLessons.length }),
       state: 'ok',
-      text: [say('practice'), ...extras].join('\n\n'),
+      text: [say('practice'), ...optionalLessons].join('\n\n'),
       actions: learnButtons(['progress'], language),
     })
   },

@@ -63,37 +63,48 @@ export default defineWorker({
     const { name } = payload
     const fields: Field[] = payload.drills.map(({ title }, i) => ({ name: numbered(title, i), value: say('waits') }))
     const warnings: string[] = []
+
     for (const [i, expected] of payload.drills.entries()) {
       const field = fields[i]!
       await shows([{ ...field, value: say('running') }])
       await part({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill))
-      const id = partJobId(job.id, i + 1)
-      const findReport = async () => (await drills.list(job.cluster)).find((report) => report.id === id)
-      const { passed, lines } = await step('drills', async () => compare(expected, await findReport(), id), i + 1)
+
+      const drillId = partJobId(job.id, i + 1)
+      const findReport = async () => (await drills.list(job.cluster)).find((report) => report.id === drillId)
+      const { passed, lines } = await step('drills', async () => compare(expected, await findReport(), drillId), i + 1)
+
       field.value = [say(passed ? 'passed' : 'failed'), ...lines].join('\n')
       await shows([field])
-      if (passed) continue
-      warnings.push(`${expected.title}: ${lines.join('; ')}`)
-      break
+      if (!passed) {
+        warnings.push(`${expected.title}: ${lines.join('; ')}`)
+        break
+      }
     }
+
     const result = say(warnings.length === 0 ? 'passed' : 'failed')
     return { values: { name, result }, fields, warnings }
 
     /** Compares the report of a drill with what the blueprint expects. */
     function compare({ expect, within }: ExpectedDrill, report: DrillReport | undefined, id: string) {
       const guests = expect.map(({ sid, name, to }) => {
-        const { to: node, downSeconds: seconds } = report?.guests.find((guest) => guest.sid === sid) ?? {}
-        const about = { name, to, within, seconds }
-        if (node === to && seconds !== undefined && seconds <= within) return { isMet: true, line: say('met', about) }
+        const observed = report?.guests.find((guest) => guest.sid === sid)
+        const node = observed?.to
+        const seconds = observed?.downSeconds
+        const values = { name, to, within, seconds }
+
+        const isInTime = seconds !== undefined && seconds <= within
+        if (node === to && isInTime) return { isMet: true, line: say('met', values) }
+
         const seen = node === undefined ? say('nowhere') : say('ran', { node, seconds: seconds ?? '?' })
-        return { isMet: false, line: say('missed', { ...about, seen }) }
+        return { isMet: false, line: say('missed', { ...values, seen }) }
       })
+
       const lines = guests.map(({ line }) => line)
-      const areMet = guests.every(({ isMet }) => isMet)
+      const areAllMet = guests.every(({ isMet }) => isMet)
       const isAsPredicted = report?.verdict === 'passed'
       if (report?.stop !== undefined) lines.push(say('stopped', { why: report.stop }))
-      else if (areMet && !isAsPredicted) lines.push(say('other', { id }))
-      return { passed: areMet && isAsPredicted, lines }
+      else if (areAllMet && !isAsPredicted) lines.push(say('other', { id }))
+      return { passed: areAllMet && isAsPredicted, lines }
     }
   },
   cleanUp: cleanUpNoout,

@@ -11,30 +11,36 @@ import { done, impossible, type Step, type StepTitle, todo } from './step.ts'
  */
 export function clusterSteps({ cluster }: Blueprint, current: ClusterFacts, hosts: readonly string[]): Step[] {
   if (!cluster) return []
+
   const { name, first, join } = cluster
   const title: StepTitle = { kind: 'create', values: { name, node: first } }
   const { cluster: existing, members } = current.status
   if (existing && existing.name !== name) return [impossible(title, 'other-cluster', { name, is: existing.name })]
+
   const isMember = (host: string) => existing !== undefined && members.some((member) => member.name === host)
   // If the cluster exists without the first host, that host has to join it.
   const joining = existing && !isMember(first) ? [first, ...join] : join
-  const contact = members.find(({ local }) => local)?.ip
+
+  const memberIp = members.find(({ local }) => local)?.ip
   // With more than one link, `pvecm add` needs the address of each.
   const linkPlaces = cluster.link1 === undefined ? '' : linkOptions({ link0: 'ADDRESS', link1: 'ADDRESS' })
-  return [existing ? done(title) : createStep(title, cluster, current), ...joining.map(joinStep)]
+
+  const firstStep = existing ? done(title) : createStep(title, cluster, current)
+  return [firstStep, ...joining.map(joinStep)]
 
   function joinStep(host: string, i: number): Step {
-    const what: StepTitle = { kind: 'join', values: { node: host, name } }
-    if (isMember(host)) return done(what)
-    if (!hosts.includes(host)) return impossible(what, 'no-host', { host })
-    const more = joining.slice(i + 1).some((other) => !isMember(other))
-    return todo(what, {
+    const joinTitle: StepTitle = { kind: 'join', values: { node: host, name } }
+    if (isMember(host)) return done(joinTitle)
+    if (!hosts.includes(host)) return impossible(joinTitle, 'no-host', { host })
+
+    const moreWillJoin = joining.slice(i + 1).some((other) => !isMember(other))
+    return todo(joinTitle, {
       worker: 'cluster-join',
       // The job chooses its addresses in the networks of the links. `lose: false`: users or storages of the host are
       // never deleted.
-      payload: { host, lose: false, more },
+      payload: { host, lose: false, more: moreWillJoin },
       command: `cluster join ${host}`,
-      shell: `${shellLine`pvecm add ${contact ?? first}`}${linkPlaces}${shellLine`   # ${host}`}`,
+      shell: `${shellLine`pvecm add ${memberIp ?? first}`}${linkPlaces}${shellLine`   # ${host}`}`,
     })
   }
 }
@@ -46,22 +52,31 @@ function createStep(
 ): Step {
   const { name, first, join } = cluster
   if (alone?.name !== first) return impossible(title, 'other-first', { first, here: alone?.name })
-  const given: Links = {}
+
+  const chosenLinks: Links = {}
   for (const link of ['link0', 'link1'] as const) {
     const network = cluster[link]
     if (network === undefined) continue
-    const own = alone.addresses.find(({ address }) => isInNetwork(address, network) && address !== given.link0)
-    const addresses = alone.addresses.map(({ address }) => address).join(', ')
-    if (!own) return impossible(title, 'no-link', { first, link, network, addresses })
-    given[link] = own.address
+
+    // Two links in one network still need two different addresses.
+    const inNetwork = alone.addresses.find(
+      ({ address }) => isInNetwork(address, network) && address !== chosenLinks.link0,
+    )
+    if (!inNetwork) {
+      const addresses = alone.addresses.map(({ address }) => address).join(', ')
+      return impossible(title, 'no-link', { first, link, network, addresses })
+    }
+    chosenLinks[link] = inNetwork.address
   }
 
   const ip = status.members.find(({ local }) => local)?.ip
-  const links = listLinks(completeLinks(given, { name: first, ip }))
+  const links = listLinks(completeLinks(chosenLinks, { name: first, ip }))
   return todo(title, {
     worker: 'cluster-create',
     payload: { name, first, ...Object.fromEntries(links), more: join.length > 0 },
-    command: ['cluster create', name, `first:${first}`, ...links.map(([link, at]) => `${link}:${at}`)].join(' '),
-    shell: `pvecm create ${name}${links.map(([link, at]) => shellLine` --${link} ${at}`).join('')}   # ${first}`,
+    command: ['cluster create', name, `first:${first}`, ...links.map(([link, address]) => `${link}:${address}`)].join(
+      ' ',
+    ),
+    shell: `pvecm create ${name}${links.map(([link, address]) => shellLine` --${link} ${address}`).join('')}   # ${first}`,
   })
 }

@@ -1,3 +1,4 @@
+/** Turns the findings of a health check into the numbered lines and buttons of one chat message. */
 import { fill, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
 import { formatDay, moment } from '../../core/time.ts'
@@ -17,10 +18,11 @@ interface Line {
 }
 
 /** Discord takes 4,000 characters in a message, and the card has further parts. */
-const mostCharacters = 2400
-const mostLinesPerKind = 10
+const maxCharacters = 2400
+const maxLinesPerKind = 10
+/** This many findings of one kind share a line, if one command can fix them all. */
 const mergeFromCount = 4
-const mostNamesPerLine = 15
+const maxNamesPerLine = 15
 const icons = { critical: '❌', warning: '⚠️', notice: 'ℹ️' }
 
 /** What is wrong and what to do, in one line. */
@@ -30,6 +32,7 @@ export function describeFinding({ finding, kind, readAtMs }: ListedFinding, cont
   // Formatting a date is slow, and a list can have thousands of findings.
   if (says.includes('{day}')) values.day = formatDay(Number(values.atSeconds) * 1000, context)
   if (says.includes('{time}')) values.time = moment(Number(values.atSeconds) * 1000, context)
+
   const sentences = [fill(says, values)]
   if (readAtMs < context.checkedAtMs)
     sentences.push(fill(texts[context.language].readAt, { time: moment(readAtMs, context) }))
@@ -38,51 +41,53 @@ export function describeFinding({ finding, kind, readAtMs }: ListedFinding, cont
 }
 
 /** The first lines for the findings of one kind. */
-function linesOfKind(findings: readonly ListedFinding[], context: LineContext): Line[] {
+function buildLinesForKind(findings: readonly ListedFinding[], context: LineContext): Line[] {
   const { kind } = findings[0]!
   // An older finding gets no button, because its VMID may be another guest's by now.
-  const fixOf = ({ finding, readAtMs }: ListedFinding): string | undefined =>
+  const findFix = ({ finding, readAtMs }: ListedFinding): string | undefined =>
     readAtMs < context.checkedAtMs ? undefined : finding.fix
-  const single = (one: ListedFinding): Line => ({
-    findings: [one],
-    text: describeFinding(one, context),
-    fix: fixOf(one),
+  const toSingleLine = (listed: ListedFinding): Line => ({
+    findings: [listed],
+    text: describeFinding(listed, context),
+    fix: findFix(listed),
   })
-  const fixable = findings.filter(fixOf)
+
+  const fixable = findings.filter(findFix)
   const lines: Line[] = []
-  while (kind.fixMany && fixable.length >= mergeFromCount && lines.length < mostLinesPerKind) {
-    const merged = fixable.splice(0, mostNamesPerLine)
+  while (kind.fixMany && fixable.length >= mergeFromCount && lines.length < maxLinesPerKind) {
+    const merged = fixable.splice(0, maxNamesPerLine)
     const fix = kind.fixMany(merged.map(({ finding }) => finding.subject))
     const names = merged.map(({ finding }) => finding.values.name).join(', ')
     const says = fill(kind[context.language].saysOfMany!, { count: merged.length, names })
     lines.push({ findings: merged, text: `${says} \`/pve ${fix}\``, fix })
   }
-  const others = [...fixable, ...findings.filter((one) => !fixOf(one))]
-  return [...lines, ...others.slice(0, mostLinesPerKind - lines.length).map(single)]
+
+  const others = [...fixable, ...findings.filter((listed) => !findFix(listed))]
+  return [...lines, ...others.slice(0, maxLinesPerKind - lines.length).map(toSingleLine)]
 }
 
 /** Takes a line of each kind in turn while there is room, so that many findings of one kind hide no other kind. */
 function chooseLines(linesByKind: readonly Line[][]): Line[] {
   const chosen = new Set<Line>()
-  let room = mostCharacters
-  for (let index = 0; index < mostLinesPerKind; index++) {
+  let charactersLeft = maxCharacters
+  for (let index = 0; index < maxLinesPerKind; index++) {
     for (const line of linesByKind.flatMap((lines) => lines[index] ?? [])) {
-      room -= line.text.length
-      if (room >= 0 || index === 0) chosen.add(line)
+      charactersLeft -= line.text.length
+      if (charactersLeft >= 0 || index === 0) chosen.add(line)
     }
   }
   return linesByKind.flat().filter((line) => chosen.has(line))
 }
 
-const linesOf = (findings: readonly ListedFinding[], context: LineContext): Line[] =>
-  chooseLines(groupFindings(findings, 'kind').map((ofKind) => linesOfKind(ofKind, context)))
+const buildLines = (findings: readonly ListedFinding[], context: LineContext): Line[] =>
+  chooseLines(groupFindings(findings, 'kind').map((ofKind) => buildLinesForKind(ofKind, context)))
 
 /**
  * The findings as a title counts them. Those that share a line count once, so that the title agrees with the numbered
  * lines. If some have no room on the card, each counts, as in the attached file.
  */
 export function countedFindings(findings: readonly ListedFinding[], context: LineContext): readonly ListedFinding[] {
-  const lines = linesOf(findings, context)
+  const lines = buildLines(findings, context)
   const areAllShown = lines.flatMap((line) => line.findings).length === findings.length
   return areAllShown ? lines.map((line) => line.findings[0]!) : findings
 }
@@ -93,15 +98,19 @@ export function showFindings(
   context: LineContext,
 ): { fields: Field[]; actions: Action[]; omitted: ListedFinding[] } {
   const { language } = context
-  const lines = linesOf(findings, context)
+  const lines = buildLines(findings, context)
+
   const fields: Field[] = []
   const actions: Action[] = []
   for (const [index, line] of lines.entries()) {
     const { kind, check } = line.findings[0]!
     fields.push({ name: `${icons[kind.severity]} ${index + 1}. ${check.title[language]}`, value: line.text })
-    if (line.fix === undefined || actions.some((action) => action.line === line.fix)) continue
+
+    const hasButton = actions.some((action) => action.line === line.fix)
+    if (line.fix === undefined || hasButton) continue
     actions.push(commandButton(line.fix, `${index + 1}. ${kind[language].button}`))
   }
+
   const shown = new Set(lines.flatMap((line) => line.findings))
-  return { fields, actions, omitted: findings.filter((one) => !shown.has(one)) }
+  return { fields, actions, omitted: findings.filter((listed) => !shown.has(listed)) }
 }

@@ -44,6 +44,7 @@ export async function runChecks(
     readResources(proxmox),
     proxmox.nodeTime('localhost').catch(() => Math.floor(checkedAtMs / 1000)),
   ])
+
   const context: CheckContext = {
     proxmox: gateCalls(proxmox, gate),
     services: { ...services, volumes: (name) => gateCalls(services.volumes(name), gate) },
@@ -57,8 +58,11 @@ export async function runChecks(
     checkClusterAndNodes(context, previous?.ofChecks ?? {}, checkedAtMs),
     checkGuests(context, previous?.ofGuests ?? {}, { checkedAtMs, mostGuests }),
   ])
+
   // A process that is stopping has learned nothing about the cluster. After a timeout, the rest is rightly unknown.
   if (signal.reason?.name === 'AbortError') throw signal.reason
+
+  // Another run may have stored its report while this one was reading.
   let report: Report = { checkedAtMs, seenAtSeconds: nowSeconds, ofChecks, ofGuests }
   const stored = await health.report(cluster)
   if (stored && stored.checkedAtMs !== previous?.checkedAtMs) report = mergeReports(stored, report)
@@ -66,6 +70,7 @@ export async function runChecks(
   return report
 }
 
+/** One check, of the cluster or of one node. */
 interface Step {
   key: string
   check: Check
@@ -74,8 +79,9 @@ interface Step {
   run(): Promise<Result[]>
 }
 
+/** Slow checks come last, so that a timeout costs as few results as possible. */
 function listSteps(context: CheckContext): Step[] {
-  const ofCluster = checks
+  const clusterSteps = checks
     .filter(({ checkCluster }) => checkCluster)
     .map((check) => ({
       key: check.id,
@@ -84,7 +90,8 @@ function listSteps(context: CheckContext): Step[] {
       isOffline: false,
       run: () => check.checkCluster!(context),
     }))
-  const ofNodes = context.resources.nodes.flatMap(({ name, status }) =>
+
+  const nodeSteps = context.resources.nodes.flatMap(({ name, status }) =>
     checks
       .filter(({ checkNode }) => checkNode)
       .map((check) => ({
@@ -95,31 +102,39 @@ function listSteps(context: CheckContext): Step[] {
         run: () => check.checkNode!(context, name),
       })),
   )
-  return [...ofCluster, ...ofNodes].sort((a, b) => Number(a.check.isSlow ?? false) - Number(b.check.isSlow ?? false))
+
+  return [...clusterSteps, ...nodeSteps].sort(
+    (a, b) => Number(a.check.isSlow ?? false) - Number(b.check.isSlow ?? false),
+  )
 }
 
 async function checkClusterAndNodes(context: CheckContext, previous: Readings, checkedAtMs: number): Promise<Readings> {
-  const read = async ({ key, check, subject, isOffline, run }: Step): Promise<Reading> => {
-    const withCheck = (one: Unknown): Reading['unknowns'][number] => ({ ...one, check: check.id })
-    const unread = (why: Unknown): Reading => ({
-      ...(previous[key] ?? neverRead),
+  const entries = await mapParallel(listSteps(context), checksAtOnce, async (step) => [
+    step.key,
+    await runStep(step, previous, checkedAtMs),
+  ])
+  return Object.fromEntries(entries)
+}
+
+async function runStep(step: Step, previous: Readings, checkedAtMs: number): Promise<Reading> {
+  const { key, check, subject, isOffline, run } = step
+  const addCheckId = (result: Unknown): Reading['unknowns'][number] => ({ ...result, check: check.id })
+  const keepPrevious = (reason: Unknown): Reading => ({
+    ...(previous[key] ?? neverRead),
+    triedAtMs: checkedAtMs,
+    unknowns: [addCheckId(reason)],
+  })
+  if (isOffline) return keepPrevious(unknown('offline', subject))
+
+  try {
+    const results = await run()
+    return {
       triedAtMs: checkedAtMs,
-      unknowns: [withCheck(why)],
-    })
-    if (isOffline) return unread(unknown('offline', subject))
-    try {
-      const results = await run()
-      return {
-        triedAtMs: checkedAtMs,
-        readAtMs: checkedAtMs,
-        findings: results.filter((result) => 'kind' in result),
-        unknowns: results.filter((result) => 'reason' in result).map(withCheck),
-      }
-    } catch (error) {
-      return unread(unknownAfter(error, subject))
+      readAtMs: checkedAtMs,
+      findings: results.filter((result) => 'kind' in result),
+      unknowns: results.filter((result) => 'reason' in result).map(addCheckId),
     }
+  } catch (error) {
+    return keepPrevious(unknownAfter(error, subject))
   }
-  return Object.fromEntries(
-    await mapParallel(listSteps(context), checksAtOnce, async (step) => [step.key, await read(step)]),
-  )
 }

@@ -27,9 +27,9 @@ export async function readActiveGuests(
   proxmox: Proxmox,
   isWanted: (guest: Guest) => boolean,
 ): Promise<(Guest & NamedGuest)[]> {
-  const guests = (await withCurrentGuests(proxmox).resources()).guests.filter(
-    (guest) => !guest.template && isWanted(guest),
-  )
+  const resources = await withCurrentGuests(proxmox).resources()
+  const guests = resources.guests.filter((guest) => !guest.template && isWanted(guest))
+
   const current = await readFromNodes(proxmox, guests)
   return guests
     .map((guest) => ({ ...guest, sid: sidOf(guest), status: current.get(guest.vmid)?.status ?? 'unknown' }))
@@ -42,8 +42,10 @@ export async function readRunningFacts(
   nodes: readonly string[],
   signal: AbortSignal,
 ): Promise<MigrationFacts> {
-  const sids = new Set((await readActiveGuests(proxmox, ({ node }) => nodes.includes(node))).map(({ sid }) => sid))
+  const active = await readActiveGuests(proxmox, ({ node }) => nodes.includes(node))
+  const sids = new Set(active.map(({ sid }) => sid))
   const facts = await readMigrationFacts(proxmox, (guest) => sids.has(sidOf(guest)), signal)
+
   const running = facts.model.guests.filter(({ sid }) => sids.has(sid)).map((guest) => ({ ...guest, running: true }))
   const elsewhere = facts.model.guests.filter(({ node }) => !nodes.includes(node))
   return { ...facts, model: { ...facts.model, guests: [...running, ...elsewhere] } }
@@ -63,6 +65,7 @@ export async function planDeparture(
   const facts = await readRunningFacts(proxmox, [node], signal)
   const avoid = (await drains.list(job.cluster)).map((drain) => drain.node)
   const { moves, stays } = planDrain(facts, node, { copies: payload.mayCopyDisks, avoid })
+
   const unexpected = stays.filter(({ sid }) => !payload.stayingSids.includes(sid))
   if (unexpected.length > 0) {
     throw new Refused('update-cannot-drain', {
@@ -83,20 +86,22 @@ export async function requireDrained(
   node: string,
   drainWarnings: readonly string[] = [],
 ): Promise<void> {
-  const left = await readActiveGuests(
+  const remaining = await readActiveGuests(
     proxmox,
     (guest) => guest.node === node && !payload.stayingSids.includes(sidOf(guest)),
   )
-  const reasons = drainWarnings.filter((warning) => left.some(({ sid }) => warning.includes(`(${sid})`)))
-  if (left[0])
-    throw new Refused(
-      'update-guests-left',
-      { node, guests: listGuests(left), guest: left[0].vmid },
-      { raw: listBriefly(reasons, '\n') },
-    )
+  const [first] = remaining
+  if (!first) return
+
+  const reasons = drainWarnings.filter((warning) => remaining.some(({ sid }) => warning.includes(`(${sid})`)))
+  throw new Refused(
+    'update-guests-left',
+    { node, guests: listGuests(remaining), guest: first.vmid },
+    { raw: listBriefly(reasons, '\n') },
+  )
 }
 
-interface Return {
+interface ReturnPlan {
   moves: MoveFromNode[]
   stays: Stay[]
   failbacks: FailbackPlace[]
@@ -108,21 +113,26 @@ interface Return {
   leftAtSeconds: number[]
 }
 
-export async function planWayBack({ proxmox, drains, job, signal }: UpdateContext, node: string): Promise<Return> {
-  const drain = (await drains.list(job.cluster)).find((one) => one.node === node)
+/** Plans the migrations that bring the drained guests back to the node. */
+export async function planWayBack({ proxmox, drains, job, signal }: UpdateContext, node: string): Promise<ReturnPlan> {
+  const drain = (await drains.list(job.cluster)).find((candidate) => candidate.node === node)
   const sids = drain ? await findDrainedGuests(proxmox, drain) : []
   const hasLeft = (guest: Guest): boolean => sids.includes(sidOf(guest))
   const facts = await readMigrationFacts(proxmox, hasLeft, signal)
   const { failbacks, failbackSids } = findDisabledFailbacks(facts.site.ha, node)
+
   const active = await readActiveGuests(proxmox, hasLeft)
   const guests = facts.model.guests.map((guest) => ({ ...guest, running: active.some(({ sid }) => sid === guest.sid) }))
   const { moves, stays } = planReturn({ ...facts, model: { ...facts.model, guests } }, { node, sids, failbackSids })
+
   const returning = active
     .filter(({ sid }) => !stays.some((stay) => stay.sid === sid))
     .map(({ sid, name }) => ({ sid, name }))
   const leftAtSeconds = (drain?.guests ?? []).map(({ seenAtSeconds }) => seenAtSeconds)
   return { moves, stays, failbacks, returning, sources: active.map((guest) => guest.node), leftAtSeconds }
 }
+
+const isOnAnyNode = (): boolean => true
 
 async function findNotRunning(
   proxmox: Proxmox,
@@ -139,7 +149,7 @@ async function findNotRunning(
 /** @throws Refused unless these guests run within minutes, on any node */
 export function waitUntilRunning(context: UpdateContext, guests: readonly NamedGuest[]): Promise<void> {
   return waitToPass(context, startsWithinMs, async () => {
-    const down = await findNotRunning(context.proxmox, guests, () => true)
+    const down = await findNotRunning(context.proxmox, guests, isOnAnyNode)
     if (down[0]) throw new Refused('update-guests-down', { guests: listGuests(down), guest: vmidOfSid(down[0].sid) })
   })
 }
@@ -151,6 +161,7 @@ export function waitUntilBack(context: UpdateContext, node: string, guests: read
     const entries = (await proxmox.haStatus()).filter((entry) => guests.some(({ sid }) => sid === entry.sid))
     return entries.every(({ state }) => state !== 'migrate' && state !== 'relocate') || undefined
   }
+
   return waitToPass(context, startsWithinMs, async () => {
     await until(hasHaFinished, { everyMs: 3000, withinMs: movedWithinMs })
     const away = await findNotRunning(proxmox, guests, (guest) => guest.node === node)
@@ -167,17 +178,18 @@ export async function restartGuests(
 ): Promise<void> {
   const { proxmox, step, until } = context
   if (guests.length === 0) return
+
   const stopped = await step('start', async () => {
     const hasBooted = async (): Promise<true | undefined> =>
       (await proxmox.tasks(node, { source: 'active', typefilter: 'startall' })).length === 0 || undefined
     await until(hasBooted, { everyMs: 3000, withinMs: bootStartsWithinMs })
-    const managed = (await proxmox.haResources()).filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
-    return findNotRunning(
-      proxmox,
-      guests.filter(({ sid }) => !managed.includes(sid)),
-      () => true,
-    )
+
+    const haResources = await proxmox.haResources()
+    const managedSids = haResources.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
+    const unmanaged = guests.filter(({ sid }) => !managedSids.includes(sid))
+    return findNotRunning(proxmox, unmanaged, isOnAnyNode)
   })
+
   for (const [i, { sid }] of stopped.entries()) {
     const guest = { node, kind: kindOfSid(sid), vmid: vmidOfSid(sid) }
     await runTask(context, 'start', {

@@ -36,13 +36,16 @@ export const replication: Check = {
   title: { en: 'Replication', es: 'Replicación' },
   kinds: [failed, late, disabled],
   async checkNode({ proxmox, resources, nowSeconds }, node) {
-    return (await proxmox.replicationRuns(node)).flatMap((run) => {
+    const runs = await proxmox.replicationRuns(node)
+    return runs.flatMap((run) => {
       const { vmid, target, error, lastSyncSeconds: atSeconds } = run
-      const guest = resources.guests.find((one) => one.vmid === vmid)
+      const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
       if (!guest) return []
+
       const subject = `${vmid}/${target}`
       const values = { guest: guestTitle(guest), name: guest.name, target, error: quote(error), atSeconds }
       const fix = `vm replicate ${vmid} ${target}`
+
       if (run.isDisabled) return { ...finding(disabled, subject, values), fix: `${fix} enable:true` }
       if (run.hasFailed) return { ...finding(failed, subject, values), fix }
       return isLate(run, nowSeconds) ? { ...finding(late, subject, values), fix } : []

@@ -1,3 +1,4 @@
+/** Finds storages and thin pools that are nearly full, or will be soon. */
 import { readForecast } from '../../../cluster/storage/forecast.ts'
 import { storageLabel } from '../../../cluster/storage/volumes.ts'
 import type { StorageOnNode } from '../../../proxmox/port.ts'
@@ -6,22 +7,24 @@ import { unknown, unknownAfter } from '../unknown.ts'
 
 const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, days: 30 } }
 
-const en = { advice: 'Free some space: `/pve storage contents {storage} node:{node}`' }
-const es = { advice: 'Libera espacio: `/pve storage contents {storage} node:{node}`' }
+const adviceEn = { advice: 'Free some space: `/pve storage contents {storage} node:{node}`' }
+const adviceEs = { advice: 'Libera espacio: `/pve storage contents {storage} node:{node}`' }
+
 const filling: Kind = {
   id: 'storage-filling',
   severity: 'warning',
-  en: { ...en, says: '{label} is at {percent} % and will be full around {day}.' },
-  es: { ...es, says: '{label} está al {percent} % y se llenará hacia el {day}.' },
+  en: { ...adviceEn, says: '{label} is at {percent} % and will be full around {day}.' },
+  es: { ...adviceEs, says: '{label} está al {percent} % y se llenará hacia el {day}.' },
 }
 const nearlyFull: Kind = {
   id: 'storage-nearly-full',
   severity: 'warning',
-  en: { ...en, says: '{label} is {percent} % full.' },
-  es: { ...es, says: '{label} está al {percent} %.' },
+  en: { ...adviceEn, says: '{label} is {percent} % full.' },
+  es: { ...adviceEs, says: '{label} está al {percent} %.' },
 }
 const fullSoon: Kind = { ...filling, id: 'storage-full-soon', severity: 'critical' }
 const full: Kind = { ...nearlyFull, id: 'storage-full', severity: 'critical' }
+
 const metadataNearlyFull: Kind = {
   id: 'thin-metadata-nearly-full',
   severity: 'warning',
@@ -41,16 +44,17 @@ export const storage: Check = {
   title: { en: 'Storage', es: 'Almacenamiento' },
   kinds: [full, metadataFull, fullSoon, filling, nearlyFull, metadataNearlyFull],
   checkCluster(context) {
+    // A shared storage is listed once per node. Check it once, if possible on a node where it is available.
     const byName = new Map<string, StorageOnNode>()
-    for (const one of context.resources.storages) {
-      if (!one.shared || !context.onlineNodes.includes(one.node)) continue
-      if (byName.get(one.storage)?.status !== 'available') byName.set(one.storage, one)
+    for (const entry of context.resources.storages) {
+      if (!entry.shared || !context.onlineNodes.includes(entry.node)) continue
+      if (byName.get(entry.storage)?.status !== 'available') byName.set(entry.storage, entry)
     }
-    return checkAll(context, [...byName.values()])
+    return checkStorages(context, [...byName.values()])
   },
   async checkNode(context, node) {
-    const local = context.resources.storages.filter((one) => !one.shared && one.node === node)
-    const results = await Promise.all([checkAll(context, local), checkThinPools(context, node)])
+    const local = context.resources.storages.filter((entry) => !entry.shared && entry.node === node)
+    const results = await Promise.all([checkStorages(context, local), checkThinPools(context, node)])
     return results.flat()
   },
 }
@@ -71,29 +75,34 @@ async function checkThinPools({ proxmox }: CheckContext, node: string): Promise<
   }
 }
 
-async function checkAll(context: CheckContext, storages: readonly StorageOnNode[]): Promise<Result[]> {
+async function checkStorages(context: CheckContext, storages: readonly StorageOnNode[]): Promise<Result[]> {
   const results: Result[] = []
-  for (const one of storages) results.push(...(await checkOne(context, one)))
+  for (const entry of storages) results.push(...(await checkStorage(context, entry)))
   return results
 }
 
-async function checkOne({ proxmox }: CheckContext, one: StorageOnNode): Promise<Result[]> {
-  const { storage, node, used = 0, total = 0 } = one
-  const subject = one.shared ? storage : `${storage}/${node}`
-  if (one.status !== 'available') return [unknown('no-answer', subject)]
+async function checkStorage({ proxmox }: CheckContext, entry: StorageOnNode): Promise<Result[]> {
+  const { storage, node, used = 0, total = 0 } = entry
+  const subject = entry.shared ? storage : `${storage}/${node}`
+  if (entry.status !== 'available') return [unknown('no-answer', subject)]
   // A storage of LUNs has no size.
   if (total === 0 || used === 0) return []
+
   const percent = Math.round((used / total) * 100)
-  const values = { label: storageLabel(one), storage, node, percent }
-  const forecast = await readForecast(proxmox, one)
+  const values = { label: storageLabel(entry), storage, node, percent }
+
+  const forecast = await readForecast(proxmox, entry)
   if (forecast.kind === 'fills') {
-    const dated = { ...values, atSeconds: forecast.fullAtMs / 1000 }
+    const valuesWithDate = { ...values, atSeconds: forecast.fullAtMs / 1000 }
     if (percent >= limits.critical.percent || forecast.daysLeft <= limits.critical.days)
-      return [finding(fullSoon, subject, dated)]
+      return [finding(fullSoon, subject, valuesWithDate)]
     if (percent >= limits.warning.percent || forecast.daysLeft <= limits.warning.days)
-      return [finding(filling, subject, dated)]
+      return [finding(filling, subject, valuesWithDate)]
   }
+
   if (percent >= limits.critical.percent) return [finding(full, subject, values)]
   if (percent >= limits.warning.percent) return [finding(nearlyFull, subject, values)]
-  return forecast.kind === 'unknown' && forecast.reason === 'unreadable' ? [unknown('unread-history', subject)] : []
+
+  const isHistoryUnreadable = forecast.kind === 'unknown' && forecast.reason === 'unreadable'
+  return isHistoryUnreadable ? [unknown('unread-history', subject)] : []
 }
