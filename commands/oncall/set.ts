@@ -6,7 +6,7 @@ import { moment } from '../../src/core/time.ts'
 import { chainAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
-const hours = { '1h': 1, '4h': 4, '8h': 8, '12h': 12, '24h': 24, '7d': 168 }
+const hoursByChoice = { '1h': 1, '4h': 4, '8h': 8, '12h': 12, '24h': 24, '7d': 168 }
 
 /** Puts one person first in the rotation, from now on for a limited time. */
 export default defineCommand({
@@ -66,22 +66,25 @@ export default defineCommand({
     const { plan } = oncall
     const person = await findInRotation(args.person, channel, services)
     if (person === undefined) {
-      const { everyone = [] } = plan.rotation ?? {}
+      const everyone = plan.rotation?.everyone ?? []
       const people = everyone.join(', ') || say('none')
-      const line = everyone[0] === undefined ? 'oncall who' : `oncall set ${everyone[0]}`
-      throw new Refused('not-in-rotation', { given: args.person, people, next: line })
+      const suggestion = everyone[0] === undefined ? 'oncall who' : `oncall set ${everyone[0]}`
+      throw new Refused('not-in-rotation', { given: args.person, people, next: suggestion })
     }
+
     const from = oncall.now()
-    const until = from + hours[args.for] * 3_600_000
-    const before = chainAt(from, plan, await oncall.swaps())[0] ?? say('none')
-    const end = { name: say('until'), value: moment(until, asker) }
+    const until = from + hoursByChoice[args.for] * 3_600_000
+    const swaps = await oncall.swaps()
+    const currentPerson = chainAt(from, plan, swaps)[0] ?? say('none')
+    const untilField = { name: say('until'), value: moment(until, asker) }
+
     return act({
       title: say('title', { person }),
-      shows: [{ name: say('before'), value: before }, end],
+      shows: [{ name: say('before'), value: currentPerson }, untilField],
       explain: { shell: [], clicks: [] },
       async act() {
         await oncall.addSwap({ person, from, until, by: asker.identity })
-        return { title: say('done', { person }), fields: [end] }
+        return { title: say('done', { person }), fields: [untilField] }
       },
     })
   },

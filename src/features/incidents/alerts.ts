@@ -16,25 +16,31 @@ const hasValidAcknowledgement = ({ ack }: Incident, now: number): boolean =>
 
 /**
  * Whether an event alerts people again about an incident that exists already.
- * @param incident as it was before the event; `resolved`: the event opens it again
- * @param problem the new problem; undefined: the event brings none
+ * @param incident as it was before the event. If it is resolved, the event opens it again.
+ * @param problem the new problem that the event brings, if any
  */
 export function mustAlert(incident: Incident, event: ClusterEvent, problem: Problem | undefined, now: number): boolean {
   if (isHarmless(event)) return false
   if (isWorse(event.severity, incident.severity)) return true
+
   const { state, problems, reopenedAt, node } = incident
   // A person who knows of a failed node expects that its copies of the data are missing.
   if (event.kind === 'ceph.degraded' && node !== undefined) return false
+
   switch (state) {
     case 'open':
       return false
-    case 'acknowledged':
-      return (
-        problem !== undefined &&
-        !problems.some(({ key, over }) => key === problem.key && over && msBetween(over, event.at) <= returnsSoonMs)
+    case 'acknowledged': {
+      if (problem === undefined) return false
+      const hasReturnedSoon = problems.some(
+        ({ key, over }) => key === problem.key && over && msBetween(over, event.at) <= returnsSoonMs,
       )
-    case 'resolved':
-      return !hasValidAcknowledgement(incident, now) && (!reopenedAt || now - Date.parse(reopenedAt) >= flappingMs)
+      return !hasReturnedSoon
+    }
+    case 'resolved': {
+      if (hasValidAcknowledgement(incident, now)) return false
+      return !reopenedAt || now - Date.parse(reopenedAt) >= flappingMs
+    }
   }
 }
 
@@ -58,9 +64,11 @@ export const reopen = (incident: Incident, now: number): Incident => ({
 export function expireAcknowledgement(incident: Incident, now: number): Incident {
   const { state, ack, reopenedAt } = incident
   if (state !== 'acknowledged' || !ack) return incident
+
   const hasReturnedForGood =
     reopenedAt !== undefined && reopenedAt > ack.at && now - Date.parse(reopenedAt) >= returnedForGoodMs
   if (hasValidAcknowledgement(incident, now) && !hasReturnedForGood) return incident
+
   const act = { kind: 'expired', by: ack.by } as const
   return alertAgain(append(incident, { at: new Date(now).toISOString(), act }), now)
 }

@@ -23,7 +23,7 @@ const auditKinds: Record<PersonAction['kind'], AuditKind> = {
   resolve: 'resolved',
 }
 
-/** Reads and changes incidents for commands, buttons and on-call. A change that another process forestalled is repeated. */
+/** Reads and changes incidents for commands, buttons and on-call. A change is retried if another process got there first. */
 export class IncidentService implements Incidents {
   readonly #options: Options
 
@@ -57,19 +57,24 @@ export class IncidentService implements Incidents {
     const { samePerson, now, audit } = this.#options
     const first = await this.get(id)
     if (!first) return { done: false, why: 'unknown' }
+
     const { kind, by } = action
-    const line = `incident ${kind} ${id}${'text' in action && action.text ? ` ${action.text}` : ''}`
+    const textSuffix = 'text' in action && action.text ? ` ${action.text}` : ''
+    const line = `incident ${kind} ${id}${textSuffix}`
     await audit({ kind: auditKinds[kind], who: by, cluster: first.cluster, line, action: kind, ...where })
+
     for (let incident: Incident | undefined = first; incident; incident = await this.get(id)) {
       const result = applyAction(incident, action, { now: now(), samePerson })
-      if (!result.done || (await this.#store(incident, result.incident))) return result
+      if (!result.done) return result
+      if (await this.#tryToStore(incident, result.incident)) return result
     }
     return { done: false, why: 'unknown' }
   }
 
   async recordNotification(id: string, notification: Notification): Promise<boolean> {
     for (let incident = await this.get(id); incident; incident = await this.get(id)) {
-      if (await this.#store(incident, recordNotification(incident, notification, this.#options.now()))) return true
+      const updated = recordNotification(incident, notification, this.#options.now())
+      if (await this.#tryToStore(incident, updated)) return true
     }
     return false
   }
@@ -78,11 +83,14 @@ export class IncidentService implements Incidents {
     return this.#options.store.changed(after, most)
   }
 
-  /** False if another process has changed the incident. After a crash before `postIncident`, a worker posts the change. */
-  async #store(before: Incident, after: Incident): Promise<boolean> {
+  /** Fails if another process has changed the incident. After a crash before `postIncident`, a worker posts the change. */
+  async #tryToStore(before: Incident, after: Incident): Promise<boolean> {
     if (after === before) return true
+
     const { store, outbox, posts } = this.#options
-    if (!(await store.commit(after.cluster, [{ before, after }]))) return false
+    const isStored = await store.commit(after.cluster, [{ before, after }])
+    if (!isStored) return false
+
     await postIncident(after, posts(after.cluster), outbox, store)
     return true
   }

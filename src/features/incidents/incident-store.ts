@@ -8,7 +8,7 @@ const keepSeconds = 180 * 24 * 3600
 /** Resolved incidents accept further events for this long. */
 const recentMs = 30 * 60_000
 /** How many of the newest a list considers. */
-const mostListed = 500
+const maxListed = 500
 /** Workers show a change that another process stored only if that one has not done so within this time. */
 const showAfterMs = 5000
 
@@ -84,10 +84,10 @@ export class IncidentStore {
   }
 
   #key = (name: string) => `${this.#base}:${name}`
-  #one = (id: string) => this.#key(`one:${id}`)
+  #incidentKey = (id: string) => this.#key(`one:${id}`)
 
   async get(id: string): Promise<Incident | undefined> {
-    return this.#seal.unwrap<Incident>('incident', id, await this.#redis.hget(this.#one(id), 'sealed'))
+    return this.#seal.unwrap<Incident>('incident', id, await this.#redis.hget(this.#incidentKey(id), 'sealed'))
   }
 
   /** An unresolved incident also counts as missing if the list of its cluster lacks it: nobody would be paged for it. */
@@ -99,9 +99,10 @@ export class IncidentStore {
     return isListed ? { revision: version } : undefined
   }
 
-  /** Those that exist. */
+  /** Leaves out the ids of incidents that do not exist. */
   async getAll(ids: readonly string[]): Promise<Incident[]> {
-    return (await Promise.all(ids.map((id) => this.get(id)))).filter((one) => one !== undefined)
+    const incidents = await Promise.all(ids.map((id) => this.get(id)))
+    return incidents.filter((incident) => incident !== undefined)
   }
 
   /**
@@ -112,6 +113,7 @@ export class IncidentStore {
     const key = this.#key(`live:${cluster}`)
     const all = await this.getAll(await this.#redis.smembers(key))
     for (const { id, version, state } of all) if (state !== 'resolved') this.#track(id, { revision: version })
+
     const finished = all.filter((incident) => isFinished(incident, now))
     if (finished.length > 0) await this.#redis.srem(key, ...finished.map(({ id }) => id))
     return all.filter((incident) => !finished.includes(incident))
@@ -124,14 +126,15 @@ export class IncidentStore {
     return position ? { ...position, raw } : { cursor: 0, raw, pending: [], isForged: true }
   }
 
-  /** Stores all changes in one step. False, and nothing is stored, if somebody else was faster. */
+  /** Stores all changes atomically. Stores nothing and returns false if another process changed the same data first. */
   async commit(
     cluster: string,
     changes: readonly { before: Incident | undefined; after: Incident }[],
     read?: CommittedEvents,
   ): Promise<boolean> {
-    const shared = ['seq', 'order', 'all', `live:${cluster}`, 'due', 'from', `cursor:${cluster}`].map(this.#key)
-    const rows = changes.flatMap(({ before, after }) => [
+    // `commitScript` documents the order of keys and arguments.
+    const sharedKeys = ['seq', 'order', 'all', `live:${cluster}`, 'due', 'from', `cursor:${cluster}`].map(this.#key)
+    const incidentArgs = changes.flatMap(({ before, after }) => [
       after.id,
       before?.version ?? 0,
       after.version,
@@ -140,17 +143,22 @@ export class IncidentStore {
       after.isNotice ? '0' : '1',
       before?.timeline.at(-1)?.seq ?? 0,
     ])
-    const keys = [...shared, ...changes.map(({ after }) => this.#one(after.id))]
-    const next = read ? this.#seal.wrap('incident-cursor', cluster, { cursor: read.to, pending: read.pending }) : ''
-    const head = [read ? read.from.raw : '-', next, this.#now(), keepSeconds]
-    if ((await this.#redis.eval(commitScript, keys.length, ...keys, ...head, ...rows)) !== 1) return false
+    const keys = [...sharedKeys, ...changes.map(({ after }) => this.#incidentKey(after.id))]
+    const sealedCursor = read
+      ? this.#seal.wrap('incident-cursor', cluster, { cursor: read.to, pending: read.pending })
+      : ''
+    const sharedArgs = [read ? read.from.raw : '-', sealedCursor, this.#now(), keepSeconds]
+
+    const reply = await this.#redis.eval(commitScript, keys.length, ...keys, ...sharedArgs, ...incidentArgs)
+    if (reply !== 1) return false
+
     for (const { after } of changes) this.#track(after.id, { revision: after.version })
     return true
   }
 
   /** Newest first. */
   async newest(): Promise<Incident[]> {
-    return this.getAll(await this.#redis.zrevrange(this.#key('all'), 0, mostListed - 1))
+    return this.getAll(await this.#redis.zrevrange(this.#key('all'), 0, maxListed - 1))
   }
 
   /** See `Incidents.changed`. */
@@ -178,11 +186,15 @@ export class IncidentStore {
   }
 
   async markShown({ id, version }: Incident): Promise<void> {
-    await this.#redis.eval(shownScript, 3, this.#one(id), this.#key('due'), this.#key('from'), id, version)
+    await this.#redis.eval(shownScript, 3, this.#incidentKey(id), this.#key('due'), this.#key('from'), id, version)
   }
 }
 
-const isFinished = ({ state, resolved, learntAt, problems }: Incident, now: number): boolean =>
-  state === 'resolved' &&
-  now - Date.parse(resolved?.at ?? learntAt) > recentMs &&
-  (resolved?.by === undefined || !problems.some(isActive))
+/** Whether the incident accepts no more events. One that a person resolved still does while a problem is active. */
+function isFinished({ state, resolved, learntAt, problems }: Incident, now: number): boolean {
+  if (state !== 'resolved') return false
+
+  const isOld = now - Date.parse(resolved?.at ?? learntAt) > recentMs
+  const wasResolvedEarly = resolved?.by !== undefined && problems.some(isActive)
+  return isOld && !wasResolvedEarly
+}

@@ -28,7 +28,7 @@ const watchdogMs = 60_000
 /** The hardware watchdog adds 10 s, and the HA services notice the loss in their next round. */
 const watchdogToleranceMs = 20_000
 
-/** ISO 8601: when the node resets itself after the last loss of quorum. Undefined: its watchdog was not active. */
+/** ISO 8601: when the node resets itself after the last loss of quorum. It does so only if its watchdog was active. */
 export function selfFencingTime(incident: Incident, node: string): string | undefined {
   const lost = newestEvent(incident, 'quorum.lost')
   if (!lost?.fencing?.includes(node)) return undefined
@@ -41,18 +41,22 @@ export function findResetNodes(incident: Incident): string[] {
     const resetAt = selfFencingTime(incident, node)
     if (resetAt === undefined || incident.outage?.resetting.includes(node)) return false
     if (isSeenStopped ?? stopped) return true
-    return state === 'down' && downSince !== undefined && Math.abs(msBetween(resetAt, downSince)) <= watchdogToleranceMs
+    if (state !== 'down' || downSince === undefined) return false
+    return Math.abs(msBetween(resetAt, downSince)) <= watchdogToleranceMs
   }
   return [...new Set(incident.affected.filter(showsReset).map(({ node }) => node!))]
 }
 
-/** Notes which nodes answer, and which of them are about to reset themselves. The same object if nothing changed. */
+/** Notes which nodes answer, and which of them are about to reset themselves. Returns the same object if nothing changed. */
 export function updateOutage(incident: Incident, reading: Partial<ClusterReading>, at: string): Incident {
   const { nodes, isSplit = false } = reading
   if (!isOutage(incident) || incident.state === 'resolved' || !nodes) return incident
+
   const isResetAhead = (node: string): boolean => {
     const resetAt = selfFencingTime(incident, node)
-    const hasStoppedGuests = incident.affected.some((one) => one.node === node && one.haState && one.isSeenStopped)
+    const hasStoppedGuests = incident.affected.some(
+      (guest) => guest.node === node && guest.haState && guest.isSeenStopped,
+    )
     return resetAt !== undefined && msBetween(resetAt, at) < watchdogToleranceMs && !hasStoppedGuests
   }
   const resetting = nodes.filter(({ name, answers }) => answers && isResetAhead(name)).map(({ name }) => name)

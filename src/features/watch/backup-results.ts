@@ -20,19 +20,26 @@ export async function readBackupResults(
   state: WatchState,
   options: CallOptions,
 ): Promise<Record<string, BackupResult[]>> {
-  const read = async ({ upid }: Task): Promise<[string, BackupResult[]]> => {
+  const readLog = async ({ upid }: Task): Promise<[string, BackupResult[]]> => {
     const { lines } = await proxmox.taskLog(upid, { start: 0, limit: 0 }, options).catch(() => ({ lines: [] }))
     return [upid, lines.flatMap(parseBackupLine)]
   }
-  return Object.fromEntries(await Promise.all(tasks.filter((task) => needsLog(task, state)).map(read)))
+
+  const backups = tasks.filter((task) => needsLog(task, state))
+  return Object.fromEntries(await Promise.all(backups.map(readLog)))
 }
 
 function needsLog(task: Task, { startedAt, tasks }: WatchState): boolean {
   const { type, id, upid, endtime = 0 } = task
-  if (type !== 'vzdump' || endtime === 0 || endtime < startedAt || upid in tasks.handled) return false
+  if (type !== 'vzdump' || endtime === 0) return false
+
+  const isOld = endtime < startedAt || upid in tasks.handled
+  if (isOld) return false
   if (hasFailed(task)) return true
+
   // A job that succeeded matters only if it may have made up for a failure.
-  return id === '' && Object.entries(tasks.failing).some(([name, { at }]) => name.endsWith(' vzdump') && at < endtime)
+  const isBackupJob = id === ''
+  return isBackupJob && Object.entries(tasks.failing).some(([name, { at }]) => name.endsWith(' vzdump') && at < endtime)
 }
 
 export function parseBackupLine(line: string): BackupResult[] {

@@ -21,34 +21,37 @@ export function compareCeph(
 ): Readonly<Record<string, CephProblemState>> {
   const problems = new Draft(ceph)
   const lastReturnAtMs = Math.max(0, ...Object.values(nodes).map(({ onlineAt = 0 }) => onlineAt))
+
   for (const kind of Object.keys(endKinds) as ProblemKind[]) {
     const findings = findProblems(kind, snapshot, (node) => nodes[node]?.isOnline === false)
     if (findings === 'unknown') continue
 
-    for (const [key, old] of Object.entries(ceph)) {
-      if (old.kind !== kind || findings.some(({ item }) => item === old.item)) continue
+    for (const [key, previous] of Object.entries(ceph)) {
+      const hasEnded = previous.kind === kind && !findings.some(({ item }) => item === previous.item)
+      if (!hasEnded) continue
+
       problems.delete(key)
-      if (old.isReported) collector.report(endKinds[kind], old.item, { node: old.node, values: { item: old.item } })
+      if (previous.isReported)
+        collector.report(endKinds[kind], previous.item, { node: previous.node, values: { item: previous.item } })
     }
 
     for (const { item, node, values, graceMs, isMinor } of findings) {
       const key = `${kind} ${item}`
-      const old = problems.get(key)
-      if (old?.isReported) continue
+      const previous = problems.get(key)
+      if (previous?.isReported) continue
       if (isMinor) {
         problems.delete(key)
         continue
       }
-      const firstSeenAtMs = old?.firstSeenAtMs ?? collector.now
+
+      const firstSeenAtMs = previous?.firstSeenAtMs ?? collector.now
       // A node that has just returned heals most problems, so the grace time begins again.
       const isDue = collector.now - Math.max(firstSeenAtMs, lastReturnAtMs) >= graceMs
       problems.set(key, { kind, item, node, firstSeenAtMs, isReported: isDue })
-      if (isDue)
-        collector.report(kind, item, {
-          node,
-          since: new Date(firstSeenAtMs).toISOString(),
-          values: { ...values, item },
-        })
+      if (isDue) {
+        const since = new Date(firstSeenAtMs).toISOString()
+        collector.report(kind, item, { node, since, values: { ...values, item } })
+      }
     }
   }
   return problems.value
