@@ -41,11 +41,13 @@ export default defineCommand({
     const student = requireStudent(services)
     const lesson = requireOpenLesson(student)
     const number = lessonNumber(lesson)
+
     return changeLab(say('title', { number }), async () => {
       const missing = await runCheck(lesson, student, services)
       const checkCount = resultOf(student.progress(), lesson).checkCount + 1
       await saveResult(student, lesson, { checkCount, isTaskDone: missing.length === 0 })
       if (missing.length === 0) return questionCard(lesson, language)
+
       const jobs = await services.jobs.list({ live: true, most: 3 })
       const lines = missing.map((finding) => `• ${finding[language]}`)
       lines.push(...jobs.map((job) => say('busy', { job: job.title })))

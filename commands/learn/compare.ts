@@ -7,7 +7,7 @@ import { changeLab } from '../../src/features/course/plans.ts'
 import { criteria, findWinners, platforms, totalOf } from '../../src/features/course/platforms.ts'
 
 const weight = arg.integer({ min: 0, max: 5 }).prefault('1')
-const mostStoredTries = 50
+const maxStoredTries = 50
 
 const labels = {
   en: {
@@ -78,11 +78,13 @@ export default defineCommand({
   examples: [{ say: 'learn compare installation:5 scalability:0', answers: true }],
   plan({ args: weights, asker: { language }, say, services: { student } }) {
     if (criteria.every((criterion) => weights[criterion] === 0)) throw new Refused('no-weights')
+
     const winners = findWinners(weights)
     const title = say(winners.length === 1 ? 'winner' : 'tie', {
       names: winners.map(({ name }) => name).join(', '),
       points: totalOf(winners[0]!, weights),
     })
+
     const columns = [say('criterion'), say('weight'), ...platforms.map(({ name }) => name)]
     const rows = criteria.map((criterion) => [
       labels[language][criterion],
@@ -91,11 +93,13 @@ export default defineCommand({
     ])
     rows.push([say('total'), '-', ...platforms.map((platform) => String(totalOf(platform, weights)))])
     const alt = platforms.map((platform) => `${platform.name}: ${totalOf(platform, weights)}`).join(', ')
+
     return changeLab(title, async () => {
       if (student) {
         const { triedWeights = [], ...progress } = student.progress()
-        await student.saveProgress({ ...progress, triedWeights: [...triedWeights, weights].slice(-mostStoredTries) })
+        await student.saveProgress({ ...progress, triedWeights: [...triedWeights, weights].slice(-maxStoredTries) })
       }
+
       const png = await draw({ kind: 'platforms', weights, labels: labels[language] })
       return {
         title,

@@ -36,14 +36,17 @@ export default defineCommand({
   plan({ asker: { language }, say, services }) {
     const student = requireStudent(services)
     const lesson = requireOpenLesson(student)
+
     const { hints } = lesson.text[language]
     const hintCount = Math.min(resultOf(student.progress(), lesson).hintCount + 1, hints.length)
     const title = say('title', { number: hintCount, count: hints.length })
     const text = hints[hintCount - 1]!
+
     return changeLab(title, async () => {
       await saveResult(student, lesson, { hintCount })
-      if (hintCount < hints.length)
-        return { title, state: 'info', text, actions: learnButtons(['check', 'hint'], language) }
+
+      const hasMoreHints = hintCount < hints.length
+      if (hasMoreHints) return { title, state: 'info', text, actions: learnButtons(['check', 'hint'], language) }
       return {
         title,
         state: 'info',

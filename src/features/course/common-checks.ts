@@ -36,7 +36,7 @@ const findings = {
   },
 }
 
-/** By name if it was restored under another VMID, by VMID if it was renamed. */
+/** Finds a VM by its name, since it may have been restored under another VMID, or else by VMID in case it was renamed. */
 export function findVm({ guests }: LessonFacts, vm: LessonVm): Guest | undefined {
   const usable = guests.filter(({ template }) => !template)
   return usable.find(({ name }) => name === vm.name) ?? usable.find(({ vmid }) => vmid === vm.vmid)
@@ -48,6 +48,7 @@ export function checkRunning(facts: LessonFacts, vm: LessonVm): Finding[] {
   const guest = findVm(facts, vm)
   if (!guest) return reportDeleted(vm)
   if (guest.status === 'running') return []
+
   const values = { name: vm.name, vmid: guest.vmid, node: guest.node }
   if (guest.status === 'paused') return [fillFinding(findings.paused, values)]
   if (guest.haState && guest.haState !== 'stopped') return [fillFinding(findings.waitsForHa, values)]
@@ -64,7 +65,7 @@ export function checkAllOnline({ onlineNodes }: LessonFacts): Finding[] {
 export function listSharedStorages({ storages }: LessonFacts): string[] {
   const usable = storages.filter(({ shared, type, content }) => shared && type !== 'dir' && content.includes('images'))
   const isOnAllNodes = (name: string): boolean =>
-    nodeNames.every((node) => usable.some((one) => one.storage === name && one.node === node))
+    nodeNames.every((node) => usable.some((entry) => entry.storage === name && entry.node === node))
   return [...new Set(usable.map(({ storage }) => storage))].filter(isOnAllNodes)
 }
 
@@ -72,6 +73,7 @@ export function listSharedStorages({ storages }: LessonFacts): string[] {
 export function checkDisksOn({ name, vmid }: Guest, config: GuestConfig, storages: readonly string[]): Finding[] {
   const { disks } = parseConfig(config)
   if (disks.length === 0) return [fillFinding(findings.noDisk, { name })]
+
   return disks
     .filter(({ storage }) => !storages.includes(storage))
     .map(({ key, storage }) =>

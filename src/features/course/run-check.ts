@@ -39,11 +39,13 @@ async function readFacts(
     .nodes()
     .filter(isDisconnected)
     .map(({ name }) => name)
+
   const [resources, { members }] = await Promise.all([
     proxmox.resources({ signal, avoid }),
     proxmox.clusterStatus({ signal, avoid }),
   ])
   const onlineNodes = members.filter(({ name, online }) => online && !avoid.includes(name)).map(({ name }) => name)
+
   const currentByVmid = await readFromNodes(
     proxmox,
     resources.guests.filter(({ node }) => onlineNodes.includes(node)),

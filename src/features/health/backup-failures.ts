@@ -20,40 +20,45 @@ interface BackupFailures {
 }
 
 const lookBackSeconds = 8 * daySeconds
-const mostLogsPerNode = 3
+const maxLogsPerNode = 3
 
 /** The failed backups of the last days. The task of a job names no guest: only its log does. */
 export async function readBackupFailures(context: CheckContext): Promise<BackupFailures> {
-  const ofNodes = await requestEach(context.onlineNodes, (node) =>
-    readNode(context, node).catch(
+  const nodeResults = await requestEach(context.onlineNodes, (node) =>
+    readNodeFailures(context, node).catch(
       (error): BackupFailures => ({ ofGuests: [], ofJobs: [], unknowns: [unknownAfter(error, node)] }),
     ),
   )
-  const ofVmids = ofNodes.flatMap(({ ofGuests }) => ofGuests).sort((a, b) => a.atSeconds - b.atSeconds)
+
+  // A VMID can be reused, and the failure of a deleted guest says nothing about its successor.
+  const guestFailures = nodeResults.flatMap(({ ofGuests }) => ofGuests).sort((a, b) => a.atSeconds - b.atSeconds)
   const eventsByVmid = await readVmidEvents(
     context.proxmox,
     context.resources,
-    ofVmids.map(({ vmid }) => vmid),
+    guestFailures.map(({ vmid }) => vmid),
   )
   return {
-    ofGuests: ofVmids.filter(({ vmid, atSeconds }) => isSameGuestSince(eventsByVmid.get(vmid)!, atSeconds)),
-    ofJobs: ofNodes.flatMap(({ ofJobs }) => ofJobs),
-    unknowns: ofNodes.flatMap(({ unknowns }) => unknowns),
+    ofGuests: guestFailures.filter(({ vmid, atSeconds }) => isSameGuestSince(eventsByVmid.get(vmid)!, atSeconds)),
+    ofJobs: nodeResults.flatMap(({ ofJobs }) => ofJobs),
+    unknowns: nodeResults.flatMap(({ unknowns }) => unknowns),
   }
 }
 
-async function readNode({ proxmox, nowSeconds }: CheckContext, node: string): Promise<BackupFailures> {
+async function readNodeFailures({ proxmox, nowSeconds }: CheckContext, node: string): Promise<BackupFailures> {
   const tasks = await proxmox.tasks(node, { typefilter: 'vzdump', since: nowSeconds - lookBackSeconds, limit: 1000 })
   const ended = tasks.filter(({ exit }) => exit !== undefined)
   const lastJob = ended.find(({ id }) => id === '')
+
   const failures: BackupFailures = { ofGuests: [], ofJobs: [], unknowns: [] }
   for (const [index, task] of ended.filter(hasFailed).entries()) {
     const { upid, id, exit = '', starttime: atSeconds } = task
-    const mayReadLog = index < mostLogsPerNode || task === lastJob
+    const mayReadLog = index < maxLogsPerNode || task === lastJob
     const lines = mayReadLog ? (await proxmox.taskLog(upid, { start: 0, limit: 0 })).lines : []
-    const logged = lines.flatMap(parseBackupLine).filter((result) => result.outcome === 'failed')
-    for (const { vmid, error } of logged) failures.ofGuests.push({ vmid: Number(vmid), atSeconds, error })
-    if (logged.length > 0) continue
+    const loggedFailures = lines.flatMap(parseBackupLine).filter((result) => result.outcome === 'failed')
+    for (const { vmid, error } of loggedFailures) failures.ofGuests.push({ vmid: Number(vmid), atSeconds, error })
+    if (loggedFailures.length > 0) continue
+
+    // The log was not read or blames no guest, but the task of a single backup has the VMID as its id.
     if (id !== '') failures.ofGuests.push({ vmid: Number(id), atSeconds, error: exit })
     if (task === lastJob) failures.ofJobs.push(task)
   }

@@ -1,3 +1,4 @@
+/** Finds guests under HA that could not be recovered on another node if theirs failed. */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { diskContent, storagesFor } from '../../../cluster/guests/create/choose-storage.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
@@ -45,7 +46,7 @@ const pinned: Kind = {
   es: { says: 'HA solo puede ejecutar {guest} en {node}.', advice: 'Agrega otro nodo a su regla: `/pve ha rules`' },
 }
 
-const mostNamedNodes = 4
+const maxNamedNodes = 4
 
 export const ha: Check = {
   id: 'ha',
@@ -54,6 +55,7 @@ export const ha: Check = {
   async checkGuests({ proxmox, resources, signal }, guests) {
     const managed = guests.filter(({ guest: { haState } }) => haState && !['ignored', 'disabled'].includes(haState))
     if (managed.length === 0 || resources.nodes.length < 2) return []
+
     const facts = await readStartFacts(
       proxmox,
       managed.map(({ config }) => config),
@@ -75,18 +77,19 @@ export const ha: Check = {
       const receivingNow = otherNodes.filter((name) => receiving.includes(name))
       const possibleTargets = new Set([...targets, ...preferredNodes(affinities, sidOf(guest), receivingNow)])
       return findStartBlockers(guest, config, facts, [...possibleTargets]).map((blocker) =>
-        describe(blocker, inspected, resources),
+        describeBlocker(blocker, inspected, resources),
       )
     })
   },
 }
 
 async function readAffinities(proxmox: Proxmox): Promise<Affinities> {
-  if ((await proxmox.capabilities()).haRules) return toAffinities({ rules: await proxmox.haRules(), managed: [] })
+  const capabilities = await proxmox.capabilities()
+  if (capabilities.haRules) return toAffinities({ rules: await proxmox.haRules(), managed: [] })
   return toAffinities({ groups: await proxmox.haGroups(), managed: await proxmox.haResources() })
 }
 
-function describe(
+function describeBlocker(
   { code, values: { key, storage: source, nodes } }: StartBlocker,
   inspected: InspectedGuest,
   resources: Resources,
@@ -95,14 +98,16 @@ function describe(
   const subject = `${vmid}/${key}`
   const values = { guest: guestTitle(inspected.guest), name, node }
   if (code === 'ha-start-unknown') return unknown('unread-placement', subject)
+
   if (code === 'ha-local-disk') {
-    const found = finding(localDisk, subject, { ...values, key, source })
+    const result = finding(localDisk, subject, { ...values, key, source })
     const target = findMoveTarget(inspected, key, resources)
-    return target ? { ...found, fix: `vm disk move ${vmid} ${key} storage:${target.storage}` } : found
+    return target ? { ...result, fix: `vm disk move ${vmid} ${key} storage:${target.storage}` } : result
   }
+
   const part = source === '' ? key : `${key} (${source})`
-  const found = finding(blocked, subject, { ...values, part, nodes: nodes.split(', ', mostNamedNodes).join(', ') })
-  return code === 'ha-cdrom' ? { ...found, fix: `vm cdrom ${vmid} eject drive:${key}` } : found
+  const result = finding(blocked, subject, { ...values, part, nodes: nodes.split(', ', maxNamedNodes).join(', ') })
+  return code === 'ha-cdrom' ? { ...result, fix: `vm cdrom ${vmid} eject drive:${key}` } : result
 }
 
 /** A shared storage with room that all nodes have, if Proxmox can move the disk as the guest is now. */
@@ -114,6 +119,7 @@ function findMoveTarget(
   const { kind, bytes = 0 } = parseConfig(config).disks.find((disk) => disk.key === key)!
   const mustStopFirst = guest.status !== 'stopped' && (guest.kind === 'lxc' || kind === 'tpm')
   if (mustStopFirst || snapshots.length > 0) return undefined
+
   const isOnAllNodes = (name: string): boolean =>
     storages.filter(({ storage }) => storage === name).length === nodes.length
   return storagesFor(storages, guest.node, diskContent(guest.kind)).find(

@@ -2,7 +2,7 @@ import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { findLockTask } from '../../../cluster/guests/lock-task.ts'
 import { type Check, type Finding, finding, type Kind } from '../check.ts'
 
-const mostConfirmedPerNode = 20
+const maxConfirmedPerNode = 20
 
 const stale: Kind = {
   id: 'lock-stale',
@@ -27,13 +27,21 @@ export const locks: Check = {
     // A hibernated VM has the lock `suspended` until it starts.
     const locked = resources.guests.filter((guest) => guest.node === node && guest.lock && guest.lock !== 'suspended')
     if (locked.length === 0) return []
-    const tasks = [...(await proxmox.tasks(node, { source: 'active', limit: 1000 })), ...(await proxmox.clusterTasks())]
+
+    const nodeTasks = await proxmox.tasks(node, { source: 'active', limit: 1000 })
+    const clusterTasks = await proxmox.clusterTasks()
+    const tasks = [...nodeTasks, ...clusterTasks]
     const suspects = locked.filter((guest) => !findLockTask(guest, guest.lock!, tasks))
+
     const findings: Finding[] = []
     for (const [index, guest] of suspects.entries()) {
       const { vmid, name, kind, lock } = guest
       // The list of guests still shows a lock for some seconds after its task has ended.
-      if (index < mostConfirmedPerNode && (await proxmox.guestConfig(guest)).lock !== lock) continue
+      if (index < maxConfirmedPerNode) {
+        const config = await proxmox.guestConfig(guest)
+        if (config.lock !== lock) continue
+      }
+
       const found = finding(stale, vmid, { guest: guestTitle(guest), name, vmid, node, lock })
       findings.push(kind === 'qemu' ? { ...found, fix: `vm unlock ${vmid}` } : found)
     }
