@@ -43,18 +43,20 @@ export default defineCommand({
     const { args, services, asker } = context
     const words = services.words[asker.language]
     const file = shortName(args.file)
-    const found = await readBlueprint(services.blueprints, file)
-    if ('faults' in found) {
+
+    const parsed = await readBlueprint(services.blueprints, file)
+    if ('faults' in parsed) {
       const { line, place, fault } = words.blueprint
       return answer({
-        title: say('faulty', { file, count: found.faults.length }),
+        title: say('faulty', { file, count: parsed.faults.length }),
         state: 'failed',
         table: {
           columns: [line, place, fault],
-          rows: found.faults.map((one) => [String(one.line), one.path, describeFault(one, words)]),
+          rows: parsed.faults.map((error) => [String(error.line), error.path, describeFault(error, words)]),
         },
       })
     }
+
     const { impossible, counts } = await planBlueprint(context)
     if (impossible.length === 0) {
       return answer({ title: say('good', { file }), state: 'ok', text: say('goodText', { file, ...counts }) })

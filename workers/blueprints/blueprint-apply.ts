@@ -24,12 +24,12 @@ const workers = {
   'storage-download': storageDownload,
   'vm-create': vmCreate,
 } as unknown as Record<Job['worker'], Worker>
-const names = Object.keys(workers) as Job['worker'][]
+const workerNames = Object.keys(workers) as Job['worker'][]
 
-const part = z.object({ worker: z.enum(names), title: z.string(), payload: z.unknown() })
+const part = z.object({ worker: z.enum(workerNames), title: z.string(), payload: z.unknown() })
 type Part = z.output<typeof part>
 
-const requestOf = ({ worker, payload }: Part): JobRequest => workers[worker].job(payload)
+const toJobRequest = ({ worker, payload }: Part): JobRequest => workers[worker].job(payload)
 
 /**
  * Applies the steps of a blueprint in order, each with its own worker, and stops at the first that fails. What exists
@@ -38,8 +38,10 @@ const requestOf = ({ worker, payload }: Part): JobRequest => workers[worker].job
 export default defineWorker({
   payload: z.object({ name: z.string(), parts: z.array(part).min(1) }),
   needs: Object.values(workers).flatMap(({ needs }) => needs ?? []),
-  parts: (payload) => payload.parts.map(requestOf),
-  locks: (payload) => [...new Set(payload.parts.map(requestOf).flatMap((one) => one.worker.locks(one.payload)))],
+  parts: (payload) => payload.parts.map(toJobRequest),
+  locks: (payload) => [
+    ...new Set(payload.parts.map(toJobRequest).flatMap((request) => request.worker.locks(request.payload))),
+  ],
   text: {
     en: {
       steps: { parts: 'Apply the steps' },
@@ -54,15 +56,18 @@ export default defineWorker({
   },
   async run({ payload, proxmox, job, step, part, shows, say }) {
     const warnings: string[] = []
-    for (const [i, one] of payload.parts.entries()) {
-      const name = numbered(one.title, i)
+    for (const [i, current] of payload.parts.entries()) {
+      const name = numbered(current.title, i)
       await shows([{ name, value: say('running') }])
+
       // Checked before the step starts and stored: after a crash, the step's own worker finds what it has created.
-      if (await step('parts', () => isThere(proxmox, one), i + 1)) {
+      const exists = await step('parts', () => existsAlready(proxmox, current), i + 1)
+      if (exists) {
         await shows([{ name, value: say('existed') }])
         continue
       }
-      const request = requestOf(one)
+
+      const request = toJobRequest(current)
       const outcome = await part({ n: i + 1, of: payload.parts.length }, request)
       const done = fill(request.worker.text[job.language].done, outcome.values)
       await shows([{ name, value: `${say('done')}: ${done}` }])
@@ -70,17 +75,26 @@ export default defineWorker({
     }
     return { values: { name: payload.name, count: payload.parts.length }, warnings }
   },
-  leftovers: ({ payload, ...rest }) => leftOfParts(payload.parts.map(requestOf), rest),
+  leftovers: ({ payload, ...rest }) => leftOfParts(payload.parts.map(toJobRequest), rest),
 })
 
 /** Whether somebody has created the same in the meantime. Other workers check this on their own. */
-async function isThere(proxmox: Proxmox, { worker, payload }: Part): Promise<boolean> {
+async function existsAlready(proxmox: Proxmox, { worker, payload }: Part): Promise<boolean> {
   const { vmid, name, storage, content, node } = payload as Record<string, string | number>
-  if (worker === 'vm-create') {
-    const { guests } = await proxmox.resources()
-    return guests.some((guest) => guest.vmid === vmid && guest.name === name)
+  switch (worker) {
+    case 'vm-create': {
+      const { guests } = await proxmox.resources()
+      return guests.some((guest) => guest.vmid === vmid && guest.name === name)
+    }
+    case 'cluster-create': {
+      const { cluster } = await proxmox.clusterStatus()
+      return cluster?.name === name
+    }
+    case 'storage-download': {
+      const volume = await findVolume(proxmox, String(node), `${storage}:${content}/${name}`)
+      return volume !== undefined
+    }
+    default:
+      return false
   }
-  if (worker === 'cluster-create') return (await proxmox.clusterStatus()).cluster?.name === name
-  if (worker !== 'storage-download') return false
-  return (await findVolume(proxmox, String(node), `${storage}:${content}/${name}`)) !== undefined
 }

@@ -7,7 +7,7 @@ import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig
 import type { Blueprint } from './schema.ts'
 
 /** Each guest needs one request, and a plan must be ready within seconds. */
-const mostGuests = 300
+const maxGuests = 300
 
 /** What Proxmox says about a cluster, or a host without one, as far as a blueprint describes it. */
 export interface ClusterFacts {
@@ -44,11 +44,14 @@ export async function readClusterFacts(
     readHa(proxmox, signal),
     proxmox.storageConfig({ signal }),
   ])
-  const managed = new Set(blueprint?.ha.guests.map(({ guest }) => guest))
-  const guests = ha.guests.filter(({ vmid, kind, template }) =>
-    blueprint ? managed.has(vmid) || blueprint.guests.some(({ id }) => id === vmid) : kind === 'qemu' && !template,
-  )
-  if (guests.length > mostGuests) throw new Refused('blueprint-too-large', { count: guests.length, most: mostGuests })
+
+  const managedVmids = new Set(blueprint?.ha.guests.map(({ guest }) => guest))
+  const guests = ha.guests.filter(({ vmid, kind, template }) => {
+    if (!blueprint) return kind === 'qemu' && !template
+    return managedVmids.has(vmid) || blueprint.guests.some(({ id }) => id === vmid)
+  })
+  if (guests.length > maxGuests) throw new Refused('blueprint-too-large', { count: guests.length, most: maxGuests })
+
   const basics = { status, ha, storages }
   const [{ version }, configs, bridges, files, luns, network] = await Promise.all([
     proxmox.capabilities({ signal }),
@@ -58,7 +61,8 @@ export async function readClusterFacts(
     blueprint ? readLuns(proxmox, blueprint, basics, signal) : [],
     blueprint ? readLoneHost(proxmox, blueprint, basics, signal) : readLinks(proxmox, basics, signal),
   ])
-  const managedConfigs = configs.filter(({ guest }) => managed.has(guest.vmid)).map(({ config }) => config)
+
+  const managedConfigs = configs.filter(({ guest }) => managedVmids.has(guest.vmid)).map(({ config }) => config)
   return {
     ...basics,
     startFacts: await readStartFacts(proxmox, managedConfigs, signal),
@@ -86,32 +90,39 @@ async function readBridges(
 
 /** The files on the storages that the blueprint uses for files. */
 async function readFiles(proxmox: Proxmox, { guests, downloads }: Blueprint, { ha }: Basics, signal: AbortSignal) {
-  const isos = guests.flatMap(({ iso }) => iso?.split(':')[0] ?? [])
-  const found = [...new Set([...isos, ...downloads.map(({ to }) => to)])].map(async (storage) => {
-    const available = ha.storages.find((one) => one.storage === storage && one.status === 'available')
+  const isoStorages = guests.flatMap(({ iso }) => iso?.split(':')[0] ?? [])
+  const usedStorages = new Set([...isoStorages, ...downloads.map(({ to }) => to)])
+
+  const requests = [...usedStorages].map(async (storage) => {
+    const available = ha.storages.find((entry) => entry.storage === storage && entry.status === 'available')
     if (!available) return []
     const volumes = await proxmox.storageContents(available.node, storage, undefined, { signal })
     return [[storage, volumes.map(({ volid }) => volid)] as const]
   })
-  return (await Promise.all(found)).flat()
+  return (await Promise.all(requests)).flat()
 }
 
+/** Inspects the LUN of each storage that is still to be created, if the storage that offers the LUN exists. */
 async function readLuns(proxmox: Proxmox, blueprint: Blueprint, { ha, storages }: Basics, signal: AbortSignal) {
-  const isThere = (id: string) => storages.some(({ storage }) => storage === id)
-  const found = blueprint.storage.map(async ({ id, base, vg, nodes }): Promise<[string, Lun | Refused][]> => {
+  const storageExists = (id: string) => storages.some(({ storage }) => storage === id)
+  const requests = blueprint.storage.map(async ({ id, base, vg, nodes }): Promise<[string, Lun | Refused][]> => {
     const node = ha.nodes.find(({ name, status }) => status === 'online' && (nodes?.includes(name) ?? true))?.name
-    if (isThere(id) || base === undefined || vg === undefined || node === undefined) return []
-    if (!isThere(base.slice(0, base.indexOf(':')))) return []
+    if (storageExists(id) || base === undefined || vg === undefined || node === undefined) return []
+
+    const baseStorage = base.slice(0, base.indexOf(':'))
+    if (!storageExists(baseStorage)) return []
+
     const lun = await inspectLun(proxmox, { base, vg, node, signal }).catch((error: unknown) => {
       if (error instanceof Refused) return error
       throw error
     })
     return [[id, lun]]
   })
-  return (await Promise.all(found)).flat()
+  return (await Promise.all(requests)).flat()
 }
 
-const localName = ({ status: { members } }: Basics) => (members.find(({ local }) => local) ?? members[0])?.name ?? ''
+const findLocalNode = ({ status: { members } }: Basics) =>
+  (members.find(({ local }) => local) ?? members[0])?.name ?? ''
 
 /** A host without a cluster: the links of a new cluster are chosen from its addresses. */
 async function readLoneHost(
@@ -121,13 +132,14 @@ async function readLoneHost(
   signal: AbortSignal,
 ): Promise<Pick<ClusterFacts, 'alone' | 'links'>> {
   if (basics.status.cluster || !cluster) return { links: [] }
-  const name = localName(basics)
+  const name = findLocalNode(basics)
   return { links: [], alone: { name, addresses: await proxmox.addresses(name, { signal }) } }
 }
 
 async function readLinks(proxmox: Proxmox, basics: Basics, signal: AbortSignal): Promise<Pick<ClusterFacts, 'links'>> {
   if (!basics.status.cluster) return { links: [] }
-  const local = localName(basics)
+
+  const local = findLocalNode(basics)
   const [info, addresses] = await Promise.all([
     proxmox.joinInfo(local, { signal }),
     proxmox.addresses(local, { signal }),

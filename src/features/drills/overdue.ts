@@ -1,3 +1,4 @@
+/** Finds the HA groups whose recovery no drill, a node failure caused on purpose, has proven lately. */
 import { readHa } from '../../cluster/guests/ha-state.ts'
 import { type HaConfiguration, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { DrillKind } from '../../cluster/ha/prediction/impact.ts'
@@ -28,7 +29,7 @@ interface ProvenGuest {
 export interface ProvenGroup {
   name?: string
   guests: ProvenGuest[]
-  /** The oldest proof of its guests. Undefined: at least one guest was never tested. */
+  /** The oldest proof of its guests, provided that each of them has one. */
   proof: Proof | undefined
   overdue: boolean
 }
@@ -45,25 +46,29 @@ export function findProvenGroups(
   { nowSeconds, withinSeconds }: { nowSeconds: number; withinSeconds: number },
 ): ProvenGroup[] {
   const { nodeAffinities, resourceAffinities } = toAffinities(site)
-  const started = site.managed.filter(({ state }) => state === 'started').map(({ sid }) => sid)
+  const startedSids = site.managed.filter(({ state }) => state === 'started').map(({ sid }) => sid)
   const rules = [...nodeAffinities, ...resourceAffinities].filter(({ disabled }) => !disabled)
-  const withoutRule = started.filter((sid) => !rules.some(({ sids }) => sids.includes(sid)))
+  const withoutRule = startedSids.filter((sid) => !rules.some(({ sids }) => sids.includes(sid)))
+
   const proofs = findProofs(reports)
   const describeGuest = (sid: string): ProvenGuest => {
     const guest = site.guests.find(({ vmid }) => sid.endsWith(`:${vmid}`))
     return { sid, name: guest?.name || sid, node: guest?.node ?? '', proof: proofs.get(sid) }
   }
-  return [...rules.map(({ name, sids }) => ({ name, sids })), { sids: withoutRule }].flatMap(({ sids, ...named }) => {
-    const guests = sids.filter((sid) => started.includes(sid)).map(describeGuest)
+
+  const namedGroups = rules.map(({ name, sids }) => ({ name, sids }))
+  return [...namedGroups, { sids: withoutRule }].flatMap(({ sids, ...named }) => {
+    const guests = sids.filter((sid) => startedSids.includes(sid)).map(describeGuest)
     if (guests.length === 0) return []
-    const tested = guests.flatMap((guest) => guest.proof ?? []).sort((a, b) => a.at - b.at)
-    const proof = tested.length === guests.length ? tested[0] : undefined
+
+    const oldestFirst = guests.flatMap((guest) => guest.proof ?? []).sort((a, b) => a.at - b.at)
+    const proof = oldestFirst.length === guests.length ? oldestFirst[0] : undefined
     const overdue = proof === undefined || nowSeconds - proof.at > withinSeconds
     return [{ ...named, guests, proof, overdue }]
   })
 }
 
-/** The same for a cluster as it is now. */
+/** Reads the cluster's HA configuration and drill reports, and applies `findProvenGroups` to them. */
 export async function readProvenGroups(
   proxmox: ProxmoxPort,
   drills: Pick<Drills, 'list' | 'provenWithinMs'>,
@@ -93,6 +98,7 @@ export function overdueCard(groups: readonly ProvenGroup[], withinMs: number, re
   const overdue = groups.filter((group) => group.overdue)
   const [first] = overdue
   if (!first) return { title: fill(texts.none, { days }), state: 'ok' }
+
   return {
     title: fill(overdue.length === 1 ? texts.one : texts.many, { count: overdue.length, days }),
     state: 'warning',

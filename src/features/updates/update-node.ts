@@ -45,7 +45,7 @@ interface Installed {
   atSeconds: number
 }
 
-/** Each is a part of the job, and so has its own stored steps. Their order must not change while jobs are stored. */
+/** Each phase is a part of the job, and so has its own stored steps. Their order must not change while jobs are stored. */
 const phases = ['check', 'drain', 'install', 'reboot', 'recover', 'undrain', 'verify'] as const
 type Phase = (typeof phases)[number]
 
@@ -116,24 +116,20 @@ export class NodeUpdate {
         const { version, kernel } = await proxmox.hostStatus(node)
         if (isRebooted && kernel !== newKernel)
           throw new Refused('update-old-kernel', { node, kernel, newKernel, retryLine: payload.retryLine })
+
         const warnings = wayBack.stays.map((stay) => say('notReturned', { node, ...describeStay(stay, node, words) }))
         if (newKernel && !isRebooted) warnings.push(say('rebootPending', { node, newKernel }))
         if (keptBack.length > 0) warnings.push(say('keptBack', { node, packages: listBriefly(keptBack) }))
+
         const count = this.#work.packages.length - keptBack.length
-        const interrupted = new Map(
-          [...before.moves, ...wayBack.returning, ...shutDown].map((guest) => [guest.sid, guest]),
-        )
-        const visited = [node, ...before.moves.map(({ target }) => target), ...wayBack.sources]
-        return {
-          summary: say(isRebooted ? 'rebooted' : 'notRebooted', { count, version, kernel }),
-          downtimes: await measureDowntimes(
-            proxmox,
-            [...interrupted.values()],
-            visited,
-            Math.min(before.atSeconds, ...wayBack.leftAtSeconds),
-          ),
-          warnings,
-        }
+        const summary = say(isRebooted ? 'rebooted' : 'notRebooted', { count, version, kernel })
+
+        const interrupted = [...before.moves, ...wayBack.returning, ...shutDown]
+        const interruptedBySid = new Map(interrupted.map((guest) => [guest.sid, guest]))
+        const visitedNodes = [node, ...before.moves.map(({ target }) => target), ...wayBack.sources]
+        const sinceSeconds = Math.min(before.atSeconds, ...wayBack.leftAtSeconds)
+        const downtimes = await measureDowntimes(proxmox, [...interruptedBySid.values()], visitedNodes, sinceSeconds)
+        return { summary, downtimes, warnings }
       }),
     )
   }
@@ -151,16 +147,18 @@ export class NodeUpdate {
       await requireDrained(context, node, drain.warnings)
       await waitUntilRunning(context, moved)
     })
+
     if (payload.usesRoot) {
       await upgradeAsRoot(context, this.#work)
     } else {
       await this.#show(say('paste', { line: upgradeLine(node) }), 'warning')
       await upgradeByPaste(context, this.#work)
     }
+
     return step('kernel', async () => {
-      const times = { everyMs: 3000, withinMs: servicesRestartWithinMs }
+      const polling = { everyMs: 3000, withinMs: servicesRestartWithinMs }
       await waitToPass(context, servicesRestartWithinMs, () => this.#requireHealthy())
-      return (await context.until(() => this.#readInstalled(), times))!
+      return (await context.until(() => this.#readInstalled(), polling))!
     })
   }
 
@@ -185,12 +183,14 @@ export class NodeUpdate {
     const { proxmox, payload } = this.#context
     const node = this.#node
     const reboot = this.#workers.power.job({ node, action: 'reboot', lone: payload.isSingleNode })
+
     // A stored check can be hours old after a crash, so the last one is part of sending the command.
     const hostPower: typeof proxmox.hostPower = async (...call) => {
       await requireDrained(this.#context, node)
       requireSpareVotes(await readVoters(proxmox, {}), [node])
       await proxmox.hostPower(...call)
     }
+
     const run: Worker['run'] = (part) =>
       reboot.worker.run({ ...part, job: { ...part.job, ordered }, proxmox: { ...proxmox, hostPower } })
     await this.#runJob('reboot', { ...reboot, worker: { ...reboot.worker, run } })

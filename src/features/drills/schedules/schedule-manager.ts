@@ -22,7 +22,7 @@ export interface ScheduleActions {
   announce(schedule: DrillSchedule, at: number): Promise<void>
   /** Whether a run may start, by the audit trail, the rights of people and the state of the cluster. */
   checkConditions(schedule: DrillSchedule, at: number): Promise<RunOutcome>
-  /** Queues the drill, at most once. False: it was queued before a crash, and its job no longer exists. */
+  /** Queues the drill, at most once. Returns false if it was queued before a crash and its job no longer exists. */
   start(schedule: DrillSchedule, at: number, outcome: RunOutcome & { type: 'started' }): Promise<boolean>
   reportWaiting(schedule: DrillSchedule, at: number, reasons: readonly SkipReason[]): Promise<void>
   reportOutcome(schedule: DrillSchedule, at: number, outcome: RunOutcome): Promise<void>
@@ -43,8 +43,8 @@ interface Options {
 const checkEveryMs = 2000
 
 /**
- * A drill breaks a node on purpose to see whether its guests recover. This announces the scheduled ones and starts them. Every worker has a schedule manager; a schedule is checked by one of
- * them at a time. `findDueTask` says what is due.
+ * Announces and starts scheduled drills. A drill breaks a node on purpose to see whether its guests recover.
+ * Every worker has a schedule manager, and a schedule is checked by one of them at a time. `findDueTask` says what is due.
  */
 export class ScheduleManager {
   readonly #options: Options
@@ -80,7 +80,10 @@ export class ScheduleManager {
   async #checkCluster(cluster: string): Promise<void> {
     const { store, now, log } = this.#options
     for (const schedule of await store.list(cluster)) {
-      if (!findDueTask(schedule, now()) || !(await store.reserve(schedule))) continue
+      if (!findDueTask(schedule, now())) continue
+      const isReserved = await store.reserve(schedule)
+      if (!isReserved) continue
+
       // An error with one schedule must not stop the others. It is checked again when the reservation has expired.
       const { id } = schedule
       await this.check(schedule).catch((err) => log.error({ schedule: id, err }, 'a drill schedule was not checked'))
@@ -94,7 +97,9 @@ export class ScheduleManager {
       const schedule = await store.get(key)
       const task = schedule && findDueTask(schedule, now())
       if (!task) return store.release(key)
-      if ((await this.#perform(task, schedule)) === 'waits') return
+
+      const result = await this.#perform(task, schedule)
+      if (result === 'waits') return
     }
   }
 
@@ -106,7 +111,7 @@ export class ScheduleManager {
         break
       case 'decide': {
         const { at } = task.run
-        const outcome = await this.#outcomeOf(schedule, task.run)
+        const outcome = await this.#decideOutcome(schedule, task.run)
         if (outcome.type === 'skipped' && canWaitFor(outcome.reasons) && now() < at + schedule.withinMs) {
           await actions.reportWaiting(schedule, at, outcome.reasons)
           return 'waits'
@@ -126,7 +131,7 @@ export class ScheduleManager {
   }
 
   /** What happens to a run that is due. The first reason against it decides. */
-  async #outcomeOf(schedule: DrillSchedule, run: ScheduledRun): Promise<RunOutcome> {
+  async #decideOutcome(schedule: DrillSchedule, run: ScheduledRun): Promise<RunOutcome> {
     if (schedule.removedBy !== undefined) return { type: 'cancelled', by: schedule.removedBy }
     if (isTooLate(schedule, run.at, this.#options.now())) return skipped('missed')
     if (!wasAnnouncedInTime(schedule, run)) return skipped('announced-late')
