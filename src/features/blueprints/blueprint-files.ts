@@ -8,26 +8,28 @@ import type { Blueprints } from './schema.ts'
 /** The blueprints of the lab. */
 export const labBlueprints = fileURLToPath(new URL('../../../../examples/', import.meta.url))
 
-const mostBytes = 256 * 1024
-const ending = /\.(?:ya?ml|json)$/i
+const maxBytes = 256 * 1024
+const extension = /\.(?:ya?ml|json)$/i
 
 /** The blueprints of one folder. People give the name of a file and never a path, so a message cannot read other files. */
 export function openBlueprints(folder: string | undefined): Blueprints {
   const list = async (): Promise<string[] | undefined> => {
     if (folder === undefined) return undefined
     const files = await readdir(folder).catch(() => [])
-    return files.filter((file) => ending.test(file) && file.toLowerCase() !== 'quorum.yaml').sort()
+    return files.filter((file) => extension.test(file) && file.toLowerCase() !== 'quorum.yaml').sort()
   }
   return {
     list,
     async read(name) {
       const wanted = name.toLowerCase()
-      const file = (await list())?.find((one) =>
-        [one, one.replace(ending, '')].some((as) => as.toLowerCase() === wanted),
-      )
+      const isWanted = (file: string) =>
+        file.toLowerCase() === wanted || file.replace(extension, '').toLowerCase() === wanted
+      const files = await list()
+      const file = files?.find(isWanted)
       if (folder === undefined || file === undefined) return undefined
-      const read = readTextFile(join(folder, file), mostBytes)
-      return 'text' in read ? parseBlueprint(read.text) : refuseFile(read.cause)
+
+      const result = readTextFile(join(folder, file), maxBytes)
+      return 'text' in result ? parseBlueprint(result.text) : refuseFile(result.cause)
     },
     write: writeBlueprint,
   }

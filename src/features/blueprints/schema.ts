@@ -118,12 +118,12 @@ export interface Issue {
 /** Paths and addresses can have any dash; in a name it is a hyphen that was autocorrected. */
 const clean = (text: string): string => (text.includes('/') ? text : cleanName(text).trim())
 
-function issueOf(kind: Expected, value: unknown): Issue {
+function diagnoseValue(kind: Expected, value: unknown): Issue {
   if (value === undefined) return { code: 'missing' }
   const near = typeof value === 'object' ? undefined : findAmbiguousNumber(String(value))
-  return near && ['size', 'disk', 'duration'].includes(kind)
-    ? { code: 'ambiguous-number', near }
-    : { code: 'wrong', expects: kind }
+  const isQuantity = ['size', 'disk', 'duration'].includes(kind)
+  if (near && isQuantity) return { code: 'ambiguous-number', near }
+  return { code: 'wrong', expects: kind }
 }
 
 /** A list of words, also as Proxmox writes it: `images,rootdir`. */
@@ -133,16 +133,18 @@ const wordList = <K extends Expected>(kind: K): z.ZodType<Value<K>[]> =>
     z.array(leaf(kind)),
   )
 
+/** The schema of a single value of a kind. */
 function leaf<K extends Expected>(kind: K) {
   return z.unknown().transform((value, context): Value<K> => {
     const parsed = value === undefined || typeof value === 'object' ? undefined : kinds[kind](clean(String(value)))
     if (parsed !== undefined) return parsed as Value<K>
-    const issue = issueOf(kind, value)
+    const issue = diagnoseValue(kind, value)
     context.addIssue({ code: 'custom', message: issue.code, params: { ...issue } })
     return z.NEVER
   })
 }
 
+/** An object without further keys. The message of its error is the list of allowed keys. */
 const map = <S extends z.core.$ZodLooseShape>(shape: S) =>
   z.strictObject(shape, { error: () => Object.keys(shape).join(' ') })
 
@@ -173,11 +175,13 @@ const storage = map({
     for (const key of keys)
       context.addIssue({ code: 'custom', message: 'stray', path: [key], params: { code: 'unknown-key', near } })
   }
+
   if (value.type === 'ceph') {
     const allowed = ['nodes', ...cephKeys]
     const stray = Object.keys(value).filter((key) => !['id', 'type', ...allowed].includes(key))
     return refuseKeys(stray, allowed.join(', '))
   }
+
   // A wrong type is reported on its own.
   const { required, hidden } = dependentStorageArgs(typeof value.type === 'string' ? value.type : undefined)
   const lacking = required.filter((key) => value[key] === undefined)

@@ -17,7 +17,8 @@ export function summaryLines(checks: readonly Check[], language: Language, colum
 
 export function problemLines(checks: readonly Check[], language: Language, columnCount: number): string[] {
   const say = speaker(language)
-  const rowsOf = (lines: string[]): number => lines.reduce((sum, line) => sum + Math.ceil(line.length / columnCount), 0)
+  const countRows = (lines: string[]): number =>
+    lines.reduce((sum, line) => sum + Math.ceil(line.length / columnCount), 0)
   const problems = problemsFirst([
     ...checks.filter(({ area, verdict }) => area !== 'command' && verdict !== 'pass'),
     ...groupCommands(checks, 'fail', say),
@@ -27,7 +28,7 @@ export function problemLines(checks: readonly Check[], language: Language, colum
   for (const [index, check] of problems.entries()) {
     const steps = check.next.map((step) => `    ${step}`).filter((line) => !lines.includes(line))
     const entry = [`${marks[check.verdict]} ${nameOf(check)}: ${check.found}`, ...steps]
-    if (index > 0 && rowsOf([...lines, ...entry]) > rowsForProblems) {
+    if (index > 0 && countRows([...lines, ...entry]) > rowsForProblems) {
       lines.push(say('moreResults', { count: problems.length - index }))
       break
     }

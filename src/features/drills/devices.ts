@@ -5,7 +5,7 @@ import type { WakeAddresses } from '../../cluster/nodes/wake-addresses.ts'
 import type { Config } from '../../config/assemble.ts'
 import type { DrillServices } from './drills.ts'
 
-/** See `Drills`. The simulator of the lab powers on every node. */
+/** The nodes that only a person can power on: they have no wake-on-LAN address and no power device. The lab has none. */
 export async function listManualPowerNodes(
   cluster: string,
   addresses: Pick<WakeAddresses, 'listMissing'>,
@@ -24,29 +24,33 @@ export function openDevices(
   labControl: string | undefined,
 ): Pick<DrillServices, 'means' | 'power' | 'testPower' | 'readPower' | 'network'> {
   const isLab = labControl !== undefined
-  const sourceOf = (node: string): Config['power'][string] | undefined =>
+
+  const findSource = (node: string): Config['power'][string] | undefined =>
     Object.entries(sources).find(([name]) => name.toLowerCase() === node.toLowerCase())?.[1]
-  const restoreBy = (node: string): DrillMeans['restore'] => {
-    const source = sourceOf(node)
+
+  const chooseRestoreMethod = (node: string): DrillMeans['restore'] => {
+    const source = findSource(node)
     if (!source) return isLab ? 'lab' : 'person'
     if (source.redfish) return 'redfish'
     // The bot does not hold the address of a webhook, but it sees the key.
     return 'webhook' in source || source.mac === undefined ? 'webhook' : 'wake'
   }
-  const deviceOf = (node: string): PowerDevice => {
-    const { redfish, webhook } = sourceOf(node) ?? {}
+
+  const openDevice = (node: string): PowerDevice => {
+    const { redfish, webhook } = findSource(node) ?? {}
     if (redfish?.password) return new RedfishDevice({ ...redfish, password: redfish.password })
     return openPowerWebhook(webhook?.reveal() ?? `${labControl}/api/lab/nodes/${node}`)
   }
+
   return {
     means(node) {
-      const restore = restoreBy(node)
+      const restore = chooseRestoreMethod(node)
       return { power: restore !== 'wake' && restore !== 'person', network: isLab, storage: isLab, restore }
     },
-    power: (node, to) => deviceOf(node).switchTo(to),
-    testPower: (node) => deviceOf(node).test(),
+    power: (node, to) => openDevice(node).switchTo(to),
+    testPower: (node) => openDevice(node).test(),
     readPower: (node) =>
-      deviceOf(node)
+      openDevice(node)
         .readState()
         .catch(() => 'unknown'),
     network: (node, to, storage) =>

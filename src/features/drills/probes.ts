@@ -1,3 +1,4 @@
+/** A probe tests from outside whether a service of a guest answers, so that a drill can measure its downtime. */
 import { lookup } from 'node:dns'
 import { request as http } from 'node:http'
 import { request as https } from 'node:https'
@@ -17,19 +18,21 @@ export function openProbes(
   labControl: string | undefined,
 ): Pick<DrillServices, 'probe'> {
   // In the lab the services of guests run on this machine; elsewhere no probe may connect to this machine or its link.
-  const allows = (address: string) => labControl !== undefined || isForeign(address)
-  const ofLab = new Map<string, Promise<ProbeAddress | undefined>>()
-  const addressOf = async (sid: string): Promise<ProbeAddress | undefined> => {
+  const isAllowed = (address: string) => labControl !== undefined || isForeign(address)
+
+  const labAddresses = new Map<string, Promise<ProbeAddress | undefined>>()
+  const findAddress = async (sid: string): Promise<ProbeAddress | undefined> => {
     if (configured[sid] || labControl === undefined) return configured[sid]
-    const asked = ofLab.get(sid) ?? probeOfLab(labControl, sid)
-    ofLab.set(sid, asked)
-    return asked
+    const pendingAddress = labAddresses.get(sid) ?? fetchLabAddress(labControl, sid)
+    labAddresses.set(sid, pendingAddress)
+    return pendingAddress
   }
+
   return {
     async probe(sids) {
       const answers = sids.map(async (sid) => {
-        const address = await addressOf(sid)
-        return address ? [[sid, await probe(address, allows)] as const] : []
+        const address = await findAddress(sid)
+        return address ? [[sid, await probe(address, isAllowed)] as const] : []
       })
       return Object.fromEntries((await Promise.all(answers)).flat())
     },
@@ -42,7 +45,7 @@ const isForeign = (address: string): boolean => {
   return !isLoopback(plain) && !isLinkLocal(plain)
 }
 
-async function probeOfLab(control: string, sid: string): Promise<ProbeAddress | undefined> {
+async function fetchLabAddress(control: string, sid: string): Promise<ProbeAddress | undefined> {
   const url = `${control}/api/lab/guests/${sid.slice(sid.indexOf(':') + 1)}/probe`
   const response = await fetch(url).catch(() => undefined)
   return response?.ok ? ((await response.json()) as ProbeAddress) : undefined
@@ -51,16 +54,17 @@ async function probeOfLab(control: string, sid: string): Promise<ProbeAddress | 
 const timeoutMs = 1000
 
 /**
- * Whether a TCP port accepts a connection, or a URL answers with a status below 500. Redirects are not followed. `allows`
+ * Whether a TCP port accepts a connection, or a URL answers with a status below 500. Redirects are not followed. `isAllowed`
  * is asked about every address that a name resolves to; if it refuses one, nothing is connected.
  */
-export async function probe(address: ProbeAddress, allows: (ip: string) => boolean): Promise<boolean> {
+export async function probe(address: ProbeAddress, isAllowed: (ip: string) => boolean): Promise<boolean> {
   const url = address.http === undefined ? undefined : new URL(address.http)
   const host = address.tcp?.host ?? url?.hostname.replace(/^\[|\]$/g, '') ?? ''
   // Node looks up names only, not addresses.
-  if (isIP(host) !== 0 && !allows(host)) return false
-  if (address.tcp) return probeTcp(address.tcp, lookupAllowed(allows))
-  return url !== undefined && probeHttp(url, lookupAllowed(allows))
+  if (isIP(host) !== 0 && !isAllowed(host)) return false
+
+  if (address.tcp) return probeTcp(address.tcp, lookupAllowed(isAllowed))
+  return url !== undefined && probeHttp(url, lookupAllowed(isAllowed))
 }
 
 function probeTcp(address: { host: string; port: number }, lookup: LookupFunction): Promise<boolean> {
@@ -92,11 +96,11 @@ function probeHttp(url: URL, lookup: LookupFunction): Promise<boolean> {
 
 /** Checks the address in the same look-up that the connection uses, so that it cannot change in between. */
 const lookupAllowed =
-  (allows: (ip: string) => boolean): LookupFunction =>
+  (isAllowed: (ip: string) => boolean): LookupFunction =>
   (name, options, done) =>
     lookup(name, { ...options, all: true }, (error, found) => {
       if (error) return done(error, [])
-      const refused = found.find(({ address }) => !allows(address))
+      const refused = found.find(({ address }) => !isAllowed(address))
       if (refused) return done(new Error(`${name} is ${refused.address}, which is not allowed`), [])
       const [first] = found
       if (options.all) return done(null, found)

@@ -54,7 +54,7 @@ function isKnownToHa(node: string, { nodes, lrms, timestamp = 0 }: ManagerStatus
 
 export async function readActiveStorages(proxmox: Proxmox, node: string): Promise<string[]> {
   const { storages } = await proxmox.resources()
-  return storages.filter((one) => one.node === node && one.status === 'available').map(({ storage }) => storage)
+  return storages.filter((entry) => entry.node === node && entry.status === 'available').map(({ storage }) => storage)
 }
 
 /** @throws Refused unless the node has the storages that it had before the update */

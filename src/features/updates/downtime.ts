@@ -18,13 +18,14 @@ export async function measureDowntimes(
   nodes: readonly string[],
   sinceSeconds: number,
 ): Promise<Downtime[]> {
-  const lists = await requestEach([...new Set(nodes)], (node) =>
+  const tasksByNode = await requestEach([...new Set(nodes)], (node) =>
     proxmox.tasks(node, { source: 'all', since: sinceSeconds, limit: maxTaskCount }),
   )
-  const tasks = lists.flat().sort((a, b) => a.starttime - b.starttime)
+  const tasks = tasksByNode.flat().sort((a, b) => a.starttime - b.starttime)
+
   return requestEach(guests, async ({ sid, name }): Promise<Downtime> => {
-    const own = tasks.filter(({ id }) => id === String(vmidOfSid(sid)))
-    const periodsMs = await readPeriodsMs(proxmox, own)
+    const guestTasks = tasks.filter(({ id }) => id === String(vmidOfSid(sid)))
+    const periodsMs = await readPeriodsMs(proxmox, guestTasks)
     const totalMs = periodsMs.reduce((sum, ms) => sum + ms, 0)
     return { sid, name, downtimeMs: periodsMs.length === 0 || Number.isNaN(totalMs) ? 'unknown' : totalMs }
   })
@@ -39,6 +40,7 @@ async function readPeriodsMs(proxmox: Proxmox, tasks: readonly Task[]): Promise<
     const { type, starttime, endtime = Number.NaN } = task
     // The migration of a running container includes its shutdown and its start.
     if (starttime < restartedAtSeconds) continue
+
     if (/^(?:qm|vz)(?:shutdown|stop)$/.test(type)) {
       stop ??= task
     } else if (stop && /^(?:qm|vz)start$/.test(type)) {
@@ -52,6 +54,8 @@ async function readPeriodsMs(proxmox: Proxmox, tasks: readonly Task[]): Promise<
       periodsMs.push(Number(/ - downtime (\d+) ms/.exec(lines.join('\n'))?.[1]))
     }
   }
+
+  // A guest that was stopped and never started again has no measurable downtime.
   return stop ? [Number.NaN] : periodsMs
 }
 

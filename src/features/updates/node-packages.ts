@@ -34,6 +34,7 @@ export async function findWork(context: UpdateContext, node: string, round: numb
   async function read(): Promise<NodeWork> {
     const aptError = await refreshPackageLists(context, node, round)
     if (aptError !== undefined) throw new Refused('update-repositories', { node }, { raw: aptError })
+
     const updates = await proxmox.updates(node)
     const manager = updates.find(({ name }) => name === 'pve-manager')
     if (manager?.from && manager.from.split('.')[0] !== manager.to.split('.')[0]) {
@@ -59,7 +60,7 @@ export const upgradeLine = (node: string): string =>
   shellLine`apt-get dist-upgrade && pvesh create /nodes/${node}/apt/update`
 
 export async function upgradeAsRoot(context: UpdateContext, work: NodeWork): Promise<void> {
-  const installation = installationOf(context, work)
+  const installation = buildInstallation(context, work)
   if (work.packages.length > 0) return installAsRoot(context, installation)
   await context.step('install', () => requireAptFinished(context, installation))
 }
@@ -72,17 +73,18 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
   const { proxmox } = context
   const { node, packages } = work
   if (packages.length === 0 && !work.wasDrained && (await areInstalled(proxmox, work))) return
+
   const since = await context.step('time', () => proxmox.nodeTime(node))
   let installedAtSeconds: number | undefined
-  // `changedAfter` is the time of the last look that still saw more pending packages.
-  const progress = { pendingCount: packages.length, lookedAt: since, changedAfter: since }
+  // `changedAfter` is the time of the last poll that still saw more pending packages.
+  const progress = { pendingCount: packages.length, polledAt: since, changedAfter: since }
 
   async function isDone(): Promise<boolean> {
     const nowSeconds = await proxmox.nodeTime(node)
     const pending = await listPending(proxmox, work)
-    if (pending.length < progress.pendingCount) progress.changedAfter = progress.lookedAt
+    if (pending.length < progress.pendingCount) progress.changedAfter = progress.polledAt
     progress.pendingCount = pending.length
-    progress.lookedAt = nowSeconds
+    progress.polledAt = nowSeconds
 
     // The line is withdrawn if a node fails before anybody has pasted it. Later, packages may restart corosync.
     const isUntouched = pending.length > 0 && pending.length === packages.length
@@ -105,10 +107,10 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
     return nowSeconds - installedAtSeconds >= triggerSeconds
   }
 
-  await installByPaste(context, { ...installationOf(context, work), isDone })
+  await installByPaste(context, { ...buildInstallation(context, work), isDone })
 }
 
-function installationOf({ proxmox, payload }: UpdateContext, work: NodeWork): Installation {
+function buildInstallation({ proxmox, payload }: UpdateContext, work: NodeWork): Installation {
   return {
     node: work.node,
     round: 1,

@@ -32,7 +32,7 @@ export function layOutDrillChart(picture: Picture): Sized {
 const boldIsWider = 1.4
 
 /** A long title continues in a second line. */
-const titleOf = (text: string) => ({
+const buildTitle = (text: string) => ({
   text,
   left: 24,
   top: 18,
@@ -95,7 +95,7 @@ function bandsChart({ title, to, rows, marks, legend, axis }: Bands) {
   const lines = marks.map(({ at, label }) => ({ xAxis: at / 1000, label: { formatter: label } }))
   return {
     height: top + bottom + rows.length * rowHeight,
-    title: titleOf(title),
+    title: buildTitle(title),
     legend: {
       bottom: 12,
       data: states.map((state) => legend[state]),
@@ -143,7 +143,7 @@ function trendChart({ title, axis, bars }: Trend) {
   const labelWidth = (width - 2 * left) / bars.length - 8
   return {
     height: 560,
-    title: titleOf(title),
+    title: buildTitle(title),
     grid: { left, right: left, top: 90, bottom: 110 },
     xAxis: {
       type: 'category',

@@ -27,19 +27,24 @@ export function postSchedules({
   makeId,
   now,
 }: Options): Pick<ScheduleActions, 'announce' | 'reportWaiting' | 'reportOutcome' | 'reportEnd'> {
-  const placesOf = (schedule: DrillSchedule): readonly Post[] => {
-    const all = posts(schedule.cluster)
+  const listPosts = (schedule: DrillSchedule): readonly Post[] => {
+    const clusterPosts = posts(schedule.cluster)
     const { target } = schedule
-    return all.some((post) => post.target === target) ? all : [...all, { target, reader: readerOf(schedule) }]
+    return clusterPosts.some((post) => post.target === target)
+      ? clusterPosts
+      : [...clusterPosts, { target, reader: readerOf(schedule) }]
   }
-  const keyOf = (schedule: DrillSchedule, at: number, target: Target) =>
+
+  const toCardKey = (schedule: DrillSchedule, at: number, target: Target) =>
     `${announcementId(schedule, at)}~${makeId(target).slice(0, 8)}`
+
   const show = async (schedule: DrillSchedule, at: number, order: number, card: (reader: Reader) => Message) => {
-    for (const { target, reader } of placesOf(schedule)) {
-      const key = keyOf(schedule, at, target)
+    for (const { target, reader } of listPosts(schedule)) {
+      const key = toCardKey(schedule, at, target)
       await outbox.put({ key, target, message: card(reader), language: reader.language, order })
     }
   }
+
   return {
     announce: (schedule, at) =>
       show(schedule, at, CardStage.waiting, (reader) => announcementCard(schedule, at, reader)),
@@ -49,9 +54,10 @@ export function postSchedules({
       const next = nextRunAfter(schedule, Math.max(at, now()))
       const card = (reader: Reader) => outcomeCard(schedule, { at, outcome, next }, reader)
       await show(schedule, at, CardStage.final, card)
+
       // An edited card notifies nobody, so the outcome is also a new line in its thread.
-      for (const { target, reader } of placesOf(schedule)) {
-        const thread = keyOf(schedule, at, target)
+      for (const { target, reader } of listPosts(schedule)) {
+        const thread = toCardKey(schedule, at, target)
         const message = { ...card(reader), thread }
         const { language } = reader
         await outbox.put({ key: `${thread}.outcome`, target, thread, message, language, order: CardStage.final })

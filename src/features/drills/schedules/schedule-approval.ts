@@ -23,14 +23,16 @@ export function findNewEffects(
   describe: (outcome: string) => string,
 ): string[] {
   return effectsOf(plan).predictions.flatMap(({ sid, name, outcome }) => {
-    const before = approved.predictions.find((one) => one.sid === sid)
+    const before = approved.predictions.find((prediction) => prediction.sid === sid)
     if (before?.outcome === outcome) return []
-    return [`${name} (${sid}): ${before ? `${describe(before.outcome)} → ` : ''}${describe(outcome)}`]
+
+    const previousOutcome = before ? `${describe(before.outcome)} → ` : ''
+    return [`${name} (${sid}): ${previousOutcome}${describe(outcome)}`]
   })
 }
 
 /** Checks that can pass again by themselves, and how a skipped run names them. */
-const temporary: Partial<Record<CheckCode, SkipCode>> = {
+const temporaryChecks: Partial<Record<CheckCode, SkipCode>> = {
   quorum: 'quorum',
   margin: 'quorum',
   busy: 'task',
@@ -43,13 +45,15 @@ export function reasonsAgainst(plan: DrillPlan, approved: ApprovedEffects, { ha 
   const { node } = plan.impact
   const { outcomes } = ha.impact
   const describe = (outcome: string) => fill(outcomes[outcome as keyof typeof outcomes], { node, to: '…' })
+
   const newEffects = findNewEffects(approved, plan, describe)
   // A new guest without HA also fails a check; one reason is enough.
   if (newEffects.length > 0) return newEffects.map((about) => ({ code: 'does-more', about }))
+
   return plan.checks
     .filter(({ code, result }) => result === 'fail' || (result === 'warn' && !isAccepted(code, approved)))
     .map((check) => {
-      const code = temporary[check.code]
+      const code = temporaryChecks[check.code]
       return code ? { code, about: check.about } : { code: 'check', about: describeCheck(check, node, ha.drill) }
     })
 }
@@ -63,4 +67,5 @@ export const findOpenWindows = (
   windows: readonly MaintenanceWindow[],
   cluster: string,
   now: number,
-): MaintenanceWindow[] => windows.filter((one) => one.cluster === cluster && one.from <= now && one.until > now)
+): MaintenanceWindow[] =>
+  windows.filter((window) => window.cluster === cluster && window.from <= now && window.until > now)
