@@ -72,7 +72,7 @@ export default defineCommand({
     const { fields } = reader.words.incidents
     const rows = incidents.map((incident): (string | Cell)[] => [
       { text: incident.id, short: shortId(incident, newest) },
-      { text: incidentTitle(incident, reader), tone: toneOf(incident) },
+      { text: incidentTitle(incident, reader), tone: chooseTone(incident) },
       incident.cluster,
       moment(Date.parse(incident.openedAt), asker),
       describeState(incident, reader),
@@ -95,7 +95,7 @@ function shortId({ id }: Incident, searched: readonly Incident[]): string {
   return found.length === 1 && found[0]?.id === id ? beginning : id
 }
 
-function toneOf(incident: Incident): Tone {
+function chooseTone(incident: Incident): Tone {
   const state = incidentCardState(incident)
   if (state === 'ok') return 'good'
   if (state === 'stale') return 'unknown'

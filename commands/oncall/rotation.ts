@@ -113,7 +113,7 @@ export default defineCommand({
     const swaps = await oncall.swaps()
 
     const listPeople = (rotation: Turns): string => chainAt(now, { rotation, tz }, []).join(' → ')
-    const titleOf = (rotation: Turns | undefined): string =>
+    const describeTitle = (rotation: Turns | undefined): string =>
       rotation ? say('shown', { people: listPeople(rotation) }) : say('none')
     const describe = (rotation: Turns | undefined): Field[] => {
       if (!rotation) return []
@@ -137,7 +137,7 @@ export default defineCommand({
         explain: { shell: [], clicks: [] },
         async act() {
           await team.resetRotation()
-          return { title: titleOf(team.configuredRotation), fields: shows }
+          return { title: describeTitle(team.configuredRotation), fields: shows }
         },
       })
     }
@@ -146,7 +146,7 @@ export default defineCommand({
       const fields = describe(current)
       const by = team.chatRotation?.by
       if (current) fields.push({ name: say('source'), value: by === undefined ? 'quorum.yaml' : access.nameOf(by) })
-      return answer({ title: titleOf(current), text: say('howToSet'), fields })
+      return answer({ title: describeTitle(current), text: say('howToSet'), fields })
     }
 
     const { turns, viewers } = await readRotation(args, channel, services)
@@ -160,7 +160,7 @@ export default defineCommand({
       async act() {
         await team.setRotation(turns, asker.identity)
 
-        const done = { title: titleOf(turns), fields: shows }
+        const done = { title: describeTitle(turns), fields: shows }
         return warnings.length === 0 ? done : { ...done, state: 'warning', text: warnings.join('\n') }
       },
     })

@@ -23,12 +23,12 @@ export const terms: readonly Term[] = [...clusterTerms, ...guestTerms, ...storag
 /** A term by any of its names in either language; the plural is understood too. */
 export function findTerm(typed: string): Term | undefined {
   const wanted = plain(typed.trim())
-  const isNamed = ({ name, also = [] }: Explained) =>
-    [name, ...also].some((one) => [plain(one), `${plain(one)}s`, `${plain(one)}es`].includes(wanted))
+  const matches = (name: string) => [name, `${name}s`, `${name}es`].includes(wanted)
+  const isNamed = ({ name, also = [] }: Explained) => [name, ...also].some((spelling) => matches(plain(spelling)))
   return terms.find((term) => isNamed(term.en) || isNamed(term.es))
 }
 
-const mostClosest = 3
+const maxSuggestions = 3
 
 /** The terms with a name that is like the typed text, or like one of its longer words. */
 export function closestTerms(typed: string): Term[] {
@@ -36,5 +36,5 @@ export function closestTerms(typed: string): Term[] {
   const text = plain(typed.trim()).slice(0, 80)
   const parts = [text, ...text.split(/\s+/).filter((word) => word.length > 4 || findTerm(word))]
   const closest = parts.flatMap((part) => closestMatches(part, names)).flatMap((name) => findTerm(name) ?? [])
-  return [...new Set(closest)].slice(0, mostClosest)
+  return [...new Set(closest)].slice(0, maxSuggestions)
 }

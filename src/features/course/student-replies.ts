@@ -23,14 +23,15 @@ const studentReplies: readonly { pattern: RegExp; line: string }[] = [
   { pattern: /^(?:(?:es )?la|respuesta|responder) ([abc])$/i, line: 'aprender responder $1' },
 ]
 
-const longestReply = 60
+const maxReplyLength = 60
 
 /** The command for a short reply such as "listo" or "b". Any other line is returned as it is. */
 export function expandReply(text: string): string {
-  if (text.length > longestReply) return text
-  const said = normalizeReply(text.replace(/^\/pve\s+/, ''))
-  const reply = studentReplies.find(({ pattern }) => pattern.test(said))
-  return reply ? said.replace(reply.pattern, reply.line) : text
+  if (text.length > maxReplyLength) return text
+
+  const normalized = normalizeReply(text.replace(/^\/pve\s+/, ''))
+  const reply = studentReplies.find(({ pattern }) => pattern.test(normalized))
+  return reply ? normalized.replace(reply.pattern, reply.line) : text
 }
 
 /** A line without accents, punctuation and repeated spaces. */

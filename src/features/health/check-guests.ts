@@ -9,7 +9,7 @@ const guestChecks = checks.filter(({ checkGuests }) => checkGuests)
 const recheckedPerKind = 10
 
 /** A reading no longer holds when one of these changes. */
-const keyOf = ({ vmid, kind, name, node, haState }: Guest): string =>
+const toReadingKey = ({ vmid, kind, name, node, haState }: Guest): string =>
   `${vmid} ${kind} ${name} ${node} ${haState ? 'ha' : '-'}`
 
 /** Runs the checks that need the configuration of each guest, on as many guests as allowed. The others keep their readings. */
@@ -20,7 +20,7 @@ export async function checkGuests(
 ): Promise<Readings> {
   const { proxmox, resources, onlineNodes } = context
   const guests = resources.guests.filter(({ template }) => !template)
-  const readingByVmid = new Map(guests.map((guest) => [guest.vmid, previous[keyOf(guest)] ?? neverRead]))
+  const readingByVmid = new Map(guests.map((guest) => [guest.vmid, previous[toReadingKey(guest)] ?? neverRead]))
   const reachable = guests.filter(({ node }) => onlineNodes.includes(node))
 
   const inspected: InspectedGuest[] = []
@@ -34,6 +34,7 @@ export async function checkGuests(
       readingByVmid.set(vmid, { ...readingByVmid.get(vmid)!, triedAtMs: checkedAtMs, unknowns })
     }
   })
+
   for (const check of guestChecks) {
     let results: Result[]
     try {
@@ -47,16 +48,18 @@ export async function checkGuests(
       else unknowns.push({ ...result, check: check.id })
     }
   }
-  return Object.fromEntries(guests.map((guest) => [keyOf(guest), readingByVmid.get(guest.vmid)!]))
+
+  return Object.fromEntries(guests.map((guest) => [toReadingKey(guest), readingByVmid.get(guest.vmid)!]))
 }
 
 /** First the guests whose findings lead the card, so that a fix shows at once. Then those that have waited longest. */
 function sortByUrgency(guests: readonly Guest[], readingByVmid: ReadonlyMap<number, Reading>): Guest[] {
-  const readingOf = ({ vmid }: Guest): Reading => readingByVmid.get(vmid)!
+  const getReading = ({ vmid }: Guest): Reading => readingByVmid.get(vmid)!
   const onCard = guestChecks
     .flatMap(({ kinds }) => kinds)
     .flatMap(({ id }) =>
-      guests.filter((guest) => readingOf(guest).findings.some(({ kind }) => kind === id)).slice(0, recheckedPerKind),
+      guests.filter((guest) => getReading(guest).findings.some(({ kind }) => kind === id)).slice(0, recheckedPerKind),
     )
-  return [...new Set([...onCard, ...guests.toSorted((a, b) => readingOf(a).triedAtMs - readingOf(b).triedAtMs)])]
+  const oldestFirst = guests.toSorted((a, b) => getReading(a).triedAtMs - getReading(b).triedAtMs)
+  return [...new Set([...onCard, ...oldestFirst])]
 }

@@ -47,19 +47,22 @@ export function listFindings(report: Report): ListedFinding[] {
   const byId = new Map<string, ListedFinding>()
   for (const { findings, readAtMs } of readingsOf(report)) {
     for (const finding of findings) {
-      const [id, known] = [findingId(finding), kindsById.get(finding.kind)]
+      const id = findingId(finding)
+      const known = kindsById.get(finding.kind)
       if (known) byId.set(id, { id, finding, readAtMs, ...known })
     }
   }
+
   const kindIds = [...kindsById.keys()]
-  const rankOf = ({ kind }: ListedFinding): number =>
+  const rank = ({ kind }: ListedFinding): number =>
     severities.indexOf(kind.severity) * kindIds.length + kindIds.indexOf(kind.id)
-  return [...byId.values()].sort((a, b) => rankOf(a) - rankOf(b))
+  return [...byId.values()].sort((a, b) => rank(a) - rank(b))
 }
 
 /** The findings of each kind, or of each check, in the order of the list. */
 export function groupFindings(findings: readonly ListedFinding[], by: 'kind' | 'check'): ListedFinding[][] {
-  return [...new Set(findings.map((one) => one[by]))].map((key) => findings.filter((one) => one[by] === key))
+  const groupKeys = new Set(findings.map((listed) => listed[by]))
+  return [...groupKeys].map((key) => findings.filter((listed) => listed[by] === key))
 }
 
 /** Combines two checks that overlapped in time. The later one says which nodes and guests exist. */

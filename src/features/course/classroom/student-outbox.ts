@@ -16,8 +16,8 @@ export class StudentOutbox extends BullOutbox {
 
   override put({ onlyTo, origin, ...card }: Card): Promise<boolean> {
     const student = this.#student.identity
-    const own = { language: languageOf(this.#student), ...card, target: conversationOf(student), student }
-    return super.put(isAnswerToCommand(card) ? withoutThread(own) : own)
+    const readdressed = { language: languageOf(this.#student), ...card, target: conversationOf(student), student }
+    return super.put(isAnswerToCommand(card) ? withoutThread(readdressed) : readdressed)
   }
 }
 

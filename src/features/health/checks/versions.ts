@@ -17,7 +17,7 @@ const behind: Kind = {
   },
 }
 
-const majorOf = (version: string): number => Number.parseInt(version, 10)
+const parseMajorVersion = (version: string): number => Number.parseInt(version, 10)
 
 export const versions: Check = {
   id: 'versions',
@@ -37,7 +37,9 @@ export const versions: Check = {
     for (const [node, version] of versionByNode) {
       if (version === newest) continue
       const found = finding(behind, node, { node, version, newest })
-      results.push(majorOf(version) === majorOf(newest) ? { ...found, fix: `node update ${node}` } : found)
+      results.push(
+        parseMajorVersion(version) === parseMajorVersion(newest) ? { ...found, fix: `node update ${node}` } : found,
+      )
     }
     return results
   },

@@ -4,15 +4,15 @@ import { guestsStillDown } from '../affected.ts'
 import type { Affected, Incident } from '../incidents.ts'
 import { guestTitle, plural, type Reader, when } from './incident-lines.ts'
 
-const mostNames = 6
+const maxNames = 6
 
 export const nameOf = (guest: Pick<Affected, 'guest' | 'name'>): string => guest.name ?? guestTitle(guest)
 
 /** `web1, db1 and 3 more`. */
 export function listNames(names: readonly string[], { words, language }: Reader): string {
-  const restCount = names.length - mostNames
+  const restCount = names.length - maxNames
   if (restCount <= 0) return new Intl.ListFormat(language, { type: 'conjunction' }).format(names)
-  return `${names.slice(0, mostNames).join(', ')} ${fill(words.incidents.moreGuests, { count: restCount })}`
+  return `${names.slice(0, maxNames).join(', ')} ${fill(words.incidents.moreGuests, { count: restCount })}`
 }
 
 /**
@@ -49,10 +49,10 @@ const isoMinuteLength = '2026-01-01T00:00'.length
 
 /** One sentence for each minute in which guests went down, the earliest first. */
 function describeUnreachable(guests: readonly Affected[], { openedAt }: Incident, reader: Reader): string[] {
-  const minuteOf = ({ downSince = openedAt }: Affected): string => downSince.slice(0, isoMinuteLength)
-  const minutes = [...new Set(guests.map(minuteOf))].sort()
+  const toDownMinute = ({ downSince = openedAt }: Affected): string => downSince.slice(0, isoMinuteLength)
+  const minutes = [...new Set(guests.map(toDownMinute))].sort()
   return minutes.map((minute) => {
-    const together = guests.filter((guest) => minuteOf(guest) === minute)
+    const together = guests.filter((guest) => toDownMinute(guest) === minute)
     const [since] = together.map(({ downSince = openedAt }) => downSince).sort()
     return aboutGuests(reader.words.incidents.unreachable, together, reader, { since: when(since!, reader) })
   })
@@ -69,8 +69,9 @@ function describeRunning({ affected }: Incident, reader: Reader): string[] {
     if (guest.downSeconds === undefined) return nameOf(guest)
     return fill(withDowntime, { guest: nameOf(guest), down: formatDuration(guest.downSeconds) })
   }
+
   return nodes.map((node) => {
-    const guests = running.filter((one) => one.node === node)
+    const guests = running.filter((guest) => guest.node === node)
     const first = guests[0]!
     if (guests.length === 1 && first.downSeconds !== undefined) {
       return fill(runningAfter, { guests: nameOf(first), node, down: formatDuration(first.downSeconds) })

@@ -20,16 +20,20 @@ interface Store {
 
 export const keepPagesSeconds = 30 * 24 * 3600
 
-const hashOf = (incident: string, { prefix }: Store): string => `${prefix}:oncall:shown:${incident}`
+const toRedisKey = (incidentId: string, { prefix }: Store): string => `${prefix}:oncall:shown:${incidentId}`
 
-export async function addPageCard(incident: string, { key, person, identity }: PageCard, store: Store): Promise<void> {
+export async function addPageCard(
+  incidentId: string,
+  { key, person, identity }: PageCard,
+  store: Store,
+): Promise<void> {
   const { redis, seal } = store
-  await redis.hset(hashOf(incident, store), key, seal.wrap('oncall-shown', key, { person, identity }))
-  await redis.expire(hashOf(incident, store), keepPagesSeconds)
+  await redis.hset(toRedisKey(incidentId, store), key, seal.wrap('oncall-shown', key, { person, identity }))
+  await redis.expire(toRedisKey(incidentId, store), keepPagesSeconds)
 }
 
-export async function readPageCards(incident: string, store: Store): Promise<PageCard[]> {
-  const sealedByKey = await store.redis.hgetall(hashOf(incident, store))
+export async function readPageCards(incidentId: string, store: Store): Promise<PageCard[]> {
+  const sealedByKey = await store.redis.hgetall(toRedisKey(incidentId, store))
   return Object.entries(sealedByKey).flatMap(([key, sealed]) => {
     const recipient = store.seal.unwrap<Recipient>('oncall-shown', key, sealed)
     return recipient ? [{ ...recipient, key }] : []

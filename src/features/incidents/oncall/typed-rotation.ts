@@ -75,7 +75,8 @@ function moveTimeToHandoff(typed: TypedRotation): TypedRotation {
 function readHandoff(typed: string | undefined, current: Handoff): Handoff {
   if (typed === undefined) return current
 
-  const handoff = handoffKind.safeParse(typed).data ?? handoffKind.safeParse(`${typed} ${clockOf(current)}`).data
+  const handoff =
+    handoffKind.safeParse(typed).data ?? handoffKind.safeParse(`${typed} ${formatTimeOfDay(current)}`).data
   if (!handoff) throw new Refused('bad-handoff', { given: typed })
   return handoff
 }
@@ -111,11 +112,11 @@ export async function findInRotation(typed: string, channel: Target, services: S
   }
 }
 
-const clockOf = ({ minute }: Handoff): string => new Date(minute * 60_000).toISOString().slice(11, 16)
+const formatTimeOfDay = ({ minute }: Handoff): string => new Date(minute * 60_000).toISOString().slice(11, 16)
 
 /** `Monday 09:00`. */
 export function describeHandoff(handoff: Handoff, language: Language): string {
   // January 2024 began on a Monday.
   const day = new Date(Date.UTC(2024, 0, handoff.weekday))
-  return `${day.toLocaleDateString(language, { weekday: 'long', timeZone: 'UTC' })} ${clockOf(handoff)}`
+  return `${day.toLocaleDateString(language, { weekday: 'long', timeZone: 'UTC' })} ${formatTimeOfDay(handoff)}`
 }
