@@ -25,11 +25,12 @@ export async function chatChecks(looks: ChatLooks, say: Say): Promise<Found[]> {
   return results.flat()
 }
 
-async function platformChecks(platform: Platform, look: ChatLook, say: Say): Promise<Found[]> {
+async function platformChecks(platform: Platform, readRights: ChatLook, say: Say): Promise<Found[]> {
   const what = say(platform)
-  if (look === 'off') return [result('pass', what, say('chatOff'))]
+  if (readRights === 'off') return [result('pass', what, say('chatOff'))]
+
   try {
-    const rights = await look()
+    const rights = await readRights()
     const checks = [rightsCheck(platform, rights, say)]
     if (rights.expiresInSeconds !== undefined) checks.push(rotationCheck(rights.expiresInSeconds, say))
     return checks
@@ -41,7 +42,7 @@ async function platformChecks(platform: Platform, look: ChatLook, say: Say): Pro
 }
 
 function rightsCheck(platform: Platform, { held, wanted }: ChatRights, say: Say): Found {
-  const missing = wanted.filter((one) => !held.includes(one)).join(', ')
+  const missing = wanted.filter((permission) => !held.includes(permission)).join(', ')
   if (missing === '') return result('pass', say(platform), say('chatPass', { count: wanted.length }))
   return result('fail', say(platform), say('chatMissing', { missing }), say(`${platform}Fix`))
 }

@@ -52,5 +52,7 @@ async function isBeingMaintained({ oncall, jobs }: DispatchServices, cluster: st
   const nowMs = oncall.now()
   const windows = await oncall.windows()
   if (windows.some((window) => window.cluster === cluster && window.from <= nowMs && nowMs < window.until)) return true
-  return (await jobs.list({ cluster, live: true, most: 1000 })).some(({ worker }) => worker === 'node-update')
+
+  const liveJobs = await jobs.list({ cluster, live: true, most: 1000 })
+  return liveJobs.some(({ worker }) => worker === 'node-update')
 }

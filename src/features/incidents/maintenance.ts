@@ -18,6 +18,7 @@ export function findMaintenance(incident: Incident, windows: readonly Window[], 
   return windows.find((window) => {
     if (window.cluster !== incident.cluster || at < window.from || at >= window.until) return false
     if (window.node === undefined) return true
+
     const isExpected = ({ kind, node }: Pick<Incident, 'kind' | 'node'>) =>
       expectedKinds.has(kind) && (kind === 'quorum.margin' || node === window.node)
     const active = incident.problems.filter(isActive)
@@ -25,11 +26,12 @@ export function findMaintenance(incident: Incident, windows: readonly Window[], 
   })
 }
 
-/** Notes the current maintenance window in an open incident, or removes it. The same object if nothing changed. */
+/** Notes the current maintenance window in an open incident, or removes it. Returns the same object if nothing changed. */
 export function labelMaintenance(incident: Incident, windows: readonly Window[], at: number): Incident {
   if (incident.state === 'resolved') return incident
+
   const window = findMaintenance(incident, windows, at)
   const announced = window && { id: window.id, until: new Date(window.until).toISOString(), why: window.why }
-  const { id, until } = incident.announced ?? {}
-  return id === announced?.id && until === announced?.until ? incident : { ...incident, announced }
+  const isUnchanged = incident.announced?.id === announced?.id && incident.announced?.until === announced?.until
+  return isUnchanged ? incident : { ...incident, announced }
 }

@@ -13,6 +13,7 @@ export function hasCollided(failed: Task, tasks: readonly Task[]): boolean {
   const { exit = '', starttime, endtime = starttime } = failed
   if (exit.includes('already running')) return true
   if (!lockError.test(exit)) return false
+
   return tasks.some((other) => {
     // A backup job for several guests names none of them.
     const isSameGuest = other.id === failed.id || (other.id === '' && other.node === failed.node)
@@ -26,7 +27,8 @@ export function findBusyGuests(tasks: readonly Task[], nowSeconds: number): stri
   const starts = tasks.filter(
     (task) => /^(qm|vz)start$/.test(task.type) && !hasEndedBefore(task, nowSeconds - relocationSeconds),
   )
-  return [...new Set(starts.filter((task) => hasCollided(task, tasks)).map(({ id }) => id))].sort()
+  const vmids = starts.filter((task) => hasCollided(task, tasks)).map(({ id }) => id)
+  return [...new Set(vmids)].sort()
 }
 
 const hasEndedBefore = ({ endtime }: Task, seconds: number): boolean => endtime !== undefined && endtime < seconds

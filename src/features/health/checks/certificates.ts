@@ -43,17 +43,21 @@ export const certificates: Check = {
   async checkNode({ proxmox, nowSeconds }, node) {
     const describe = async (filename: string, atSeconds: number): Promise<Finding> => {
       if (filename === 'pve-root-ca.pem') return finding(authority, filename, { atSeconds })
+
       const kind = atSeconds <= nowSeconds ? expired : expiring
-      const [subject, values] = [`${node}/${filename}`, { node, filename, atSeconds }]
+      const subject = `${node}/${filename}`
+      const values = { node, filename, atSeconds }
       if (filename === 'pve-ssl.pem')
         return finding(kind, subject, { ...values, tool: 'pvecm updatecerts --force && systemctl restart pveproxy' })
       if (await proxmox.usesAcme(node))
         return { ...finding(kind, subject, values), fix: `node renew-certificate ${node}` }
       return finding(kind, subject, { ...values, tool: 'pvenode cert set' })
     }
-    const ending = (await proxmox.certificateDates(node)).filter(({ filename, expiresAtSeconds }) =>
+
+    const dates = await proxmox.certificateDates(node)
+    const endingSoon = dates.filter(({ filename, expiresAtSeconds }) =>
       isEndingSoon(filename, expiresAtSeconds - nowSeconds),
     )
-    return Promise.all(ending.map(({ filename, expiresAtSeconds }) => describe(filename, expiresAtSeconds)))
+    return Promise.all(endingSoon.map(({ filename, expiresAtSeconds }) => describe(filename, expiresAtSeconds)))
   },
 }

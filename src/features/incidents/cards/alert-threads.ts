@@ -14,7 +14,7 @@ interface Options {
 }
 
 /** A thread is searched among this many of the newest incidents. */
-const mostSearched = 200
+const maxSearched = 200
 /** What people do this soon after the end of an incident, such as moving guests back, still belongs to it. */
 const aftermathMs = 3600_000
 
@@ -34,15 +34,15 @@ export class AlertThreads {
     if (parseIncidentId(thread) !== undefined) return incidents.ofCard(thread)
 
     // Slack and Discord name a thread by their own id of its first message.
-    const newest = await incidents.list({ most: mostSearched })
-    const threads = await Promise.all(newest.map((incident) => this.#threadsOf(incident, conversation)))
+    const newest = await incidents.list({ most: maxSearched })
+    const threads = await Promise.all(newest.map((incident) => this.#listThreads(incident, conversation)))
     return newest.find((_, index) => threads[index]!.includes(thread))
   }
 
   /** The unresolved incidents about which this account has got a direct message, the newest first. */
   async alerting(speaker: Speaker): Promise<Incident[]> {
-    const open = await this.#options.incidents.list({ live: true, most: mostSearched })
-    const pages = await Promise.all(open.map((incident) => this.#pagesOf(incident, speaker)))
+    const open = await this.#options.incidents.list({ live: true, most: maxSearched })
+    const pages = await Promise.all(open.map((incident) => this.#listPages(incident, speaker)))
     return open.filter((_, index) => pages[index]!.length > 0)
   }
 
@@ -52,29 +52,29 @@ export class AlertThreads {
    */
   async incidentOfChange(cluster: string, conversation: Conversation): Promise<Incident | undefined> {
     const { incidents, now } = this.#options
-    const ofThread = await this.incidentOfThread(conversation)
-    if (ofThread?.cluster === cluster) return ofThread
+    const threadIncident = await this.incidentOfThread(conversation)
+    if (threadIncident?.cluster === cluster) return threadIncident
 
     const alerting = (await this.alerting(conversation)).find((incident) => incident.cluster === cluster)
     if (alerting) return alerting
 
-    const newest = await incidents.list({ cluster, most: mostSearched })
+    const newest = await incidents.list({ cluster, most: maxSearched })
     const open = newest.find(({ state }) => state !== 'resolved')
     return open ?? newest.find(({ resolved }) => resolved && now() - Date.parse(resolved.at) < aftermathMs)
   }
 
-  async #threadsOf(incident: Incident, speaker: Speaker): Promise<(string | undefined)[]> {
-    const cards = await this.#cardsOf(incident, speaker)
+  async #listThreads(incident: Incident, speaker: Speaker): Promise<(string | undefined)[]> {
+    const cards = await this.#listCardKeys(incident, speaker)
     return Promise.all(cards.map((card) => this.#options.threadBelow(card)))
   }
 
   /** The keys of the cards that show an incident where somebody writes. */
-  async #cardsOf(incident: Incident, speaker: Speaker): Promise<string[]> {
-    const pages = isDirectMessage(speaker) ? await this.#pagesOf(incident, speaker) : []
+  async #listCardKeys(incident: Incident, speaker: Speaker): Promise<string[]> {
+    const pages = isDirectMessage(speaker) ? await this.#listPages(incident, speaker) : []
     return [cardKey(incident.id, speaker.target), ...pages.map(({ key }) => key)]
   }
 
-  async #pagesOf({ id }: Incident, speaker: Speaker): Promise<PageCard[]> {
+  async #listPages({ id }: Incident, speaker: Speaker): Promise<PageCard[]> {
     return (await this.#options.pageCards(id)).filter(({ identity }) => identity === speaker.identity)
   }
 }

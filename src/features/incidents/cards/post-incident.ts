@@ -29,15 +29,16 @@ export async function postIncident(
   outbox: Outbox,
   store: IncidentStore,
 ): Promise<void> {
-  const after = await store.shownUpTo(incident.id)
-  const entries = incident.timeline.filter(({ seq }) => seq > after)
+  const lastPostedSeq = await store.shownUpTo(incident.id)
+  const entries = incident.timeline.filter(({ seq }) => seq > lastPostedSeq)
+
   for (const { target, reader } of posts) {
     const key = cardKey(incident.id, target)
     await outbox.put({ key, target, message: incidentCard(incident, reader), order: incident.version })
     for (const { line, message, order } of threadLines(incident, entries, reader)) {
-      const shown = { ...message, thread: key }
+      const reply = { ...message, thread: key }
       const lineKey = `${key}${separator}${line}`
-      await outbox.put({ key: lineKey, target, thread: key, message: shown, order: CardStage.final + order })
+      await outbox.put({ key: lineKey, target, thread: key, message: reply, order: CardStage.final + order })
     }
   }
   await store.markShown(incident)
