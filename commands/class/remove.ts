@@ -49,6 +49,7 @@ export default defineCommand({
       students.find(({ identity }) => identity === given) ??
       students.find(({ name }) => name.toLowerCase() === given.toLowerCase())
     if (!student) throw new Refused('unknown-student', { given })
+
     const { name, identity } = student
     return act({
       title: say('will', { name }),

@@ -43,6 +43,7 @@ export default defineCommand({
   async plan({ cluster, say, services, asker }) {
     const running = await findRunningDrill(services, cluster)
     if (!running) throw new Refused('no-drill', { cluster })
+
     const { job, id } = running
     return act({
       title: say('title', { id }),
@@ -50,11 +51,11 @@ export default defineCommand({
       warnings: [say('cannot')],
       explain: { shell: [], clicks: [] },
       async act() {
-        const done = await services.jobs.cancel(job.id, asker.identity)
-        if (done === 'ended') throw new Refused('no-drill', { cluster })
+        const result = await services.jobs.cancel(job.id, asker.identity)
+        if (result === 'ended') throw new Refused('no-drill', { cluster })
         return {
           title: say('done', { id }),
-          text: say(done === 'left-queue' ? 'nothing' : 'cannot'),
+          text: say(result === 'left-queue' ? 'nothing' : 'cannot'),
         }
       },
     })

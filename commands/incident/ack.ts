@@ -5,7 +5,7 @@ import { acknowledgedAnswer, describeState, incidentTitle } from '../../src/feat
 import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
-const hours = { '15m': 0.25, '1h': 1, '4h': 4, '8h': 8, '24h': 24 }
+const hoursByChoice = { '15m': 0.25, '1h': 1, '4h': 4, '8h': 8, '24h': 24 }
 
 /** Acknowledges an incident: no alerts are sent for it until the given time has passed. Doing it again extends the time. */
 export default defineCommand({
@@ -62,7 +62,7 @@ export default defineCommand({
       ],
       explain: explainButton('ack', reader),
       async act(once) {
-        const action = { kind: 'ack', by: asker.identity, once, forMs: hours[args.for] * 3_600_000 } as const
+        const action = { kind: 'ack', by: asker.identity, once, forMs: hoursByChoice[args.for] * 3_600_000 } as const
         const changed = await changeIncident(incident.id, action, { target: channel }, asker, services)
         return acknowledgedAnswer(changed, reader)
       },

@@ -60,8 +60,10 @@ export default defineCommand({
     const student = requireStudent(services)
     const lesson = args.lesson === undefined ? requireOpenLesson(student) : lessons[args.lesson - 1]!
     const number = lessonNumber(lesson)
+
     const { isTaskDone, passedAt, wrongAnswerCount = 0 } = resultOf(student.progress(), lesson)
     if (!isTaskDone) throw new Refused('task-not-done', { number })
+
     const { feedback } = lesson.text[language].answers[args.letter]
     return changeLab(say('title', { number }), async () => {
       if (args.letter !== lesson.rightAnswer) {
@@ -69,6 +71,7 @@ export default defineCommand({
         const question = questionCard(lesson, language)
         return { ...question, title: say('wrong'), state: 'warning', text: `${feedback}\n\n${question.text}` }
       }
+
       if (!passedAt) await saveResult(student, lesson, { passedAt: new Date().toISOString() })
       return {
         title: say('right', { number }),

@@ -47,6 +47,7 @@ export default defineCommand({
     const nodes = chosen.filter((node) => isDisconnected(node) || node.hasPulledDisk).map(({ name }) => name)
     if (nodes.length === 0)
       return answer({ title: say('nothing', { nodes: chosen.map(({ name }) => name).join(', ') }) })
+
     const title = say('title', { nodes: nodes.join(', ') })
     return changeLab(title, async () => {
       for (const node of nodes) {

@@ -33,6 +33,8 @@ export default defineCommand({
   plan(context) {
     const { args, services } = context
     if (args.lesson !== undefined) return planLesson(lessons[args.lesson - 1]!, context)
-    return planLesson(findOpenLesson(requireStudent(services).progress()) ?? lessons[0]!, context)
+
+    const progress = requireStudent(services).progress()
+    return planLesson(findOpenLesson(progress) ?? lessons[0]!, context)
   },
 })

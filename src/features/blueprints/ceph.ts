@@ -56,12 +56,14 @@ async function cephStep(
   const title: StepTitle = { kind: 'storage', values: { id, type: 'ceph' } }
   const existing = context.current.storages.find(({ storage }) => storage.toLowerCase() === id.toLowerCase())
   if (existing) return compared(title, [['type', isOwnCephStorage(existing) ? 'ceph' : existing.type, 'ceph']])
+
   const request = { storage: id, network, release, nodes, disks, mayWipe: false }
   const isJoining = plannedNodes(context).length > context.current.status.members.length
   try {
     const { rootNodes, warnings, ...confirmed } = isJoining
       ? await checkBeforeJoins(request, context)
       : await checkOnCluster(request, context)
+
     // A job that joins hosts runs on a root worker in any case.
     const { services, cluster, signal } = context
     const hasRoot = isJoining || (await services.hasRootWorker(cluster))
@@ -83,7 +85,8 @@ async function cephStep(
 
 function plannedNodes({ blueprint: { cluster }, current }: Context): { name: string }[] {
   const joining = cluster ? [cluster.first, ...cluster.join] : []
-  return [...new Set([...current.status.members.map(({ name }) => name), ...joining])].map((name) => ({ name }))
+  const members = current.status.members.map(({ name }) => name)
+  return [...new Set([...members, ...joining])].map((name) => ({ name }))
 }
 
 /** The tokens cannot read the disks of a host before it has joined, so the job checks them. */

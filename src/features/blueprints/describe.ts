@@ -12,6 +12,7 @@ import type { Reason, Step } from './step.ts'
 export async function findBlueprint(blueprints: Blueprints, given: string, words: Words): Promise<Blueprint> {
   const found = await readBlueprint(blueprints, given)
   if ('blueprint' in found) return found.blueprint
+
   const [first] = found.faults
   const fault = first
     ? [`${words.blueprint.line} ${first.line},`, first.path, describeFault(first, words)].filter(Boolean).join(' ')
@@ -30,6 +31,7 @@ export const shortName = (given: string): string =>
 export async function readBlueprint(blueprints: Blueprints, given: string) {
   const files = await blueprints.list()
   if (!files) throw new Refused('blueprint-no-folder')
+
   const found = await blueprints.read(given.trim())
   if (found) return found
   throw new Refused('blueprint-unknown', { given, files: files.join(', ') || '-', first: files[0] ?? 'azuay.yaml' })
@@ -49,6 +51,7 @@ export function describeReason({ code, values, settings = [], refused }: Reason,
     const differs = settings.map(([name, is = '-', to = '-']) => fill(difference, { name, is, to })).join('; ')
     return fill(reasons[code], { differs, ...values })
   }
+
   const errors = words.errors as Record<string, { says: string; hint: string }>
   return fill(errors[refused.code]?.says ?? refused.code, refused.values)
 }
@@ -59,10 +62,14 @@ export const numbered = (title: string, i: number): string => `${i + 1}. ${title
 /** The steps as a table, with the shell commands for those to do. */
 export function stepsTable(steps: readonly Step[], words: Words) {
   const { blueprint: say } = words
-  const detail = (step: Step) => {
+  const describeDetail = (step: Step) => {
     if (step.state === 'impossible') return describeReason(step.reason, words)
     return step.state === 'todo' ? step.job.shell : ''
   }
-  const rows = steps.map((step, i) => [numbered(stepTitle(step, words), i), say.states[step.state], detail(step)])
+  const rows = steps.map((step, i) => [
+    numbered(stepTitle(step, words), i),
+    say.states[step.state],
+    describeDetail(step),
+  ])
   return { columns: [say.step, say.state, say.detail], rows }
 }

@@ -1,3 +1,4 @@
+/** The worker thread of `draw`: it receives the data of a chart and answers with a PNG. */
 import { createRequire } from 'node:module'
 import { parentPort } from 'node:worker_threads'
 import { Resvg } from '@resvg/resvg-js'
@@ -34,5 +35,7 @@ parentPort?.on('message', (data: Chart) => {
   chart.setOption(option)
   const svg = chart.renderToSVGString()
   chart.dispose()
-  parentPort?.postMessage(new Resvg(svg, { fitTo: { mode: 'zoom', value: zoom }, font }).render().asPng())
+
+  const image = new Resvg(svg, { fitTo: { mode: 'zoom', value: zoom }, font }).render()
+  parentPort?.postMessage(image.asPng())
 })

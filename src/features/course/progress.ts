@@ -28,9 +28,8 @@ export const hasPassed = (progress: Progress, lesson: Lesson): boolean =>
 /** The next required lesson that is not passed, going on from the open one and then from the first. */
 export function findNextLesson(progress: Progress): Lesson | undefined {
   const openIndex = lessons.findIndex(({ id }) => id === progress.lessonId)
-  return [...lessons.slice(openIndex + 1), ...lessons].find(
-    (lesson) => !lesson.isOptional && !hasPassed(progress, lesson),
-  )
+  const candidates = [...lessons.slice(openIndex + 1), ...lessons]
+  return candidates.find((lesson) => !lesson.isOptional && !hasPassed(progress, lesson))
 }
 
 export async function saveResult(student: Student, lesson: Lesson, change: Partial<LessonResult>): Promise<void> {

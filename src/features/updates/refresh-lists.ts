@@ -13,6 +13,7 @@ export async function refreshPackageLists(
   round: number,
 ): Promise<string | undefined> {
   const upid = await effect('refresh', { node, types: ['aptupdate'], send: () => proxmox.refreshUpdates(node) }, round)
+
   let taskError: string | undefined
   try {
     await follow('refresh', upid)
@@ -20,6 +21,7 @@ export async function refreshPackageLists(
     if (!(error instanceof Refused)) throw error
     taskError = error.raw ?? error.code
   }
+
   const { lines } = await proxmox.taskLog(upid, { start: 0, limit: maxLogLines })
   return findAptError(lines) ?? taskError
 }
@@ -28,6 +30,7 @@ export async function refreshPackageLists(
 function findAptError(lines: readonly string[]): string | undefined {
   const index = lines.findIndex((line) => /^(?:Err:\d|E: |W: (?:Failed to fetch|Some index files failed))/.test(line))
   if (index < 0) return undefined
+
   const [line, next = ''] = lines.slice(index)
   const detail = next.startsWith(' ') ? next : ''
   return redact(`${line}${detail}`.replace(/\s+/g, ' '))
