@@ -109,17 +109,19 @@ export default defineCommand({
     const installOptions = await chooseInstallOptions(proxmox, installNodes, release, { signal })
 
     const osds = osdsAfter(survey, disks)
-    const wiped = disks.filter(({ hasData }) => hasData)
+    const disksToWipe = disks.filter(({ hasData }) => hasData)
+
     const warnings = [...findShortages(survey, osds, texts), ...findRisks(survey, disks, network, texts)]
     if (disks.length > 0) warnings.unshift(say('overwrites'))
-    if (wiped.length > 0) warnings.unshift(say('wipes', { disks: listDisks(wiped) }))
+    if (disksToWipe.length > 0) warnings.unshift(say('wipes', { disks: listDisks(disksToWipe) }))
     warnings.push(...(await listCephRepositoryWarnings(proxmox, installNodes, asker.language, { signal })))
     if (!hasRoot) warnings.push(texts.byPaste)
+
     return run(cephSetup.job({ request, confirmedDisks: disks, confirmedRelease: release, hasRoot }), {
       title: say('title', { storage }),
       running: say('running', { storage }),
       node: layout.firstNode,
-      risk: wiped.length > 0 ? 'destroys' : 'endangers',
+      risk: disksToWipe.length > 0 ? 'destroys' : 'endangers',
       shows: [
         { name: say('disks'), value: listDisks(disks) },
         describeSpace(osds, texts),

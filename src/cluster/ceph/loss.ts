@@ -1,3 +1,4 @@
+/** Predicts what happens to the data in Ceph if a node or an OSD stops. */
 import { Refused } from '../../core/errors.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
@@ -20,21 +21,21 @@ import { erasureTexts, lossTexts } from './texts.ts'
 
 type LossTarget = { node: string } | { osdId: number }
 
-/** What it means for Ceph if a node or an OSD stops. `loss-texts.ts` explains each verdict. */
+/** What it means for Ceph if a node or an OSD stops. `lossTexts` explains each verdict. */
 export interface CephLoss {
   verdict: 'no-ceph' | keyof typeof lossTexts.en
   /** Copies are missing already. */
   isDegraded: boolean
   /** The verdict is about a pool that has chunks in place of copies. */
   isErasureCoded?: boolean
-  /** For the text of the verdict. */
+  /** These fill the placeholders in the text of the verdict. */
   values: Record<string, string | number>
 }
 
 interface LossFacts extends CephLayout {
   status: CephStatus
   monitors: readonly CephMonitor[]
-  /** According to corosync. Ceph needs up to half a minute to notice. */
+  /** These come from corosync, because Ceph needs up to half a minute to notice. */
   offlineNodes: readonly string[]
 }
 
@@ -48,16 +49,18 @@ export const isSafeLoss = (loss: CephLoss): boolean =>
 export const isLayoutUnknown = ({ verdict }: CephLoss): boolean =>
   ['unknown-rule', 'unknown-machine', 'shared-machine', 'unknown-coding'].includes(verdict)
 
-const nameOf = (target: LossTarget): string => ('node' in target ? target.node : `osd.${target.osdId}`)
+const describeTarget = (target: LossTarget): string => ('node' in target ? target.node : `osd.${target.osdId}`)
 
 /** Predicts the loss with a fixed number of requests. It never throws: what cannot be read gives `unknown`. */
 export async function readCephLoss(proxmox: Proxmox, target: LossTarget, options: CallOptions = {}): Promise<CephLoss> {
-  const unknown: CephLoss = { verdict: 'unknown', isDegraded: false, values: { target: nameOf(target) } }
+  const unknown: CephLoss = { verdict: 'unknown', isDegraded: false, values: { target: describeTarget(target) } }
+
   let reading = await readCeph(proxmox, options)
   // An election of the monitors is usually over after the 5 s that this answer has taken.
   if (reading.state === 'silent') reading = await readCeph(proxmox, options)
   if (reading.state === 'absent') return { verdict: 'no-ceph', isDegraded: false, values: {} }
   if (reading.state !== 'running' || !reading.status.hasActiveManager) return unknown
+
   try {
     const { members } = await proxmox.clusterStatus(options)
     const node = chooseCephNode(reading.status, members)
@@ -81,44 +84,51 @@ export function predictLoss(facts: LossFacts, target: LossTarget): CephLoss {
   const conclude = (verdict: CephLoss['verdict'], values: CephLoss['values'] = {}): CephLoss => ({
     verdict,
     isDegraded,
-    values: { target: nameOf(target), ...values },
+    values: { target: describeTarget(target), ...values },
   })
+
   const isTarget = ({ node, id }: CephOsd): boolean => ('node' in target ? node === target.node : id === target.osdId)
   const isRunning = ({ isUp, node }: CephOsd): boolean => isUp && !offlineNodes.some((name) => name === node)
   const holdsData = (osd: CephOsd): boolean => isRunning(osd) && (osd.isIn || osd.pgCount > 0)
 
   if (pools.length === 0) return conclude('no-data')
+
   const stoppedNodes = 'node' in target ? [...offlineNodes, target.node] : offlineNodes
   const monitorsLeft = monitors.filter(({ node, isInQuorum }) => isInQuorum && !stoppedNodes.includes(node))
-  if (monitorsLeft.length * 2 <= status.monitors.length)
-    return conclude('no-quorum', { left: monitorsLeft.length, count: status.monitors.length })
+  const keepsMonitorQuorum = monitorsLeft.length * 2 > status.monitors.length
+  if (!keepsMonitorQuorum) return conclude('no-quorum', { left: monitorsLeft.length, count: status.monitors.length })
 
   const unlocated = findUnlocatedOsd(facts)
   if (unlocated) return conclude(unlocated.reason, unlocated.values)
-  const stopping = osds.filter((osd) => isTarget(osd) && holdsData(osd))
-  if (stopping.length === 0) return conclude('no-data')
+
+  const stoppingOsds = osds.filter((osd) => isTarget(osd) && holdsData(osd))
+  if (stoppingOsds.length === 0) return conclude('no-data')
 
   if (redundancy === 'unknown') return conclude('unknown')
-  const stopped = osds.filter((osd) => !isRunning(osd))
-  const stoppedElsewhere = stopped.filter(({ node }) => node !== stopping[0]!.node)
+
+  const stoppedOsds = osds.filter((osd) => !isRunning(osd))
+  const stoppedElsewhere = stoppedOsds.filter(({ node }) => node !== stoppingOsds[0]!.node)
   if (redundancy === 'unavailable' || stoppedElsewhere.some(({ isIn }) => isIn)) return conclude('degraded')
+
   // A node may be shut down to swap its own failed disk: the copies that are missing are its own.
   const lacksOwnCopiesOnly =
-    stopped.length > 0 && stoppedElsewhere.length === 0 && !hasPgState(status, ...unsettledStates)
+    stoppedOsds.length > 0 && stoppedElsewhere.length === 0 && !hasPgState(status, ...unsettledStates)
   if (redundancy === 'degraded' && !lacksOwnCopiesOnly) return conclude('degraded')
 
-  const affected = findAffectedPools(facts, status, stopping)
+  const affected = findAffectedPools(facts, status, stoppingOsds)
   if ('reason' in affected) return conclude(affected.reason, affected.values)
+
   const outcomes = affected.map((placement) => {
     const holders = placement.osds.filter(holdsData)
     return predictPoolLoss({ ...placement, osds: holders }, isTarget)
   })
+
   const [worst] = outcomes.sort(compareOutcomes)
   if (!worst) return conclude('no-data')
   return { ...conclude(worst.verdict, worst.values), isErasureCoded: worst.isErasureCoded }
 }
 
-/** The worst first. */
+/** The verdicts on one pool, from worst to best. */
 const poolVerdicts = ['below-min-size', 'last-copy', 'unknown-coding', 'stays-degraded', 'recovers'] as const
 
 interface PoolOutcome {
@@ -157,7 +167,7 @@ function compareOutcomes(a: PoolOutcome, b: PoolOutcome): number {
   )
 }
 
-/** With these, an OSD that runs lacks copies too, and the status does not say which one. */
+/** With placement groups in these states, a running OSD lacks copies too, and the status does not say which one. */
 const unsettledStates = [
   'recovering',
   'recovery_wait',

@@ -1,4 +1,4 @@
-/** Where each pool keeps its data, and how many losses it survives. */
+/** Works out from the CRUSH map on which OSDs each Ceph pool keeps its data, and how many losses it survives. */
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
 import type { CephOsd, CephPool } from '../../proxmox/replies/ceph.ts'
 import type { CrushMap, CrushRule } from '../../proxmox/replies/ceph-crush.ts'
@@ -23,7 +23,7 @@ export interface Placement {
   isBoundToClass: boolean
 }
 
-/** Why nothing can be promised about a layout. `loss-texts.ts` explains each reason. */
+/** Why nothing can be promised about a layout. `lossTexts` explains each reason. */
 export interface LayoutDoubt {
   reason: 'unknown-rule' | 'unknown-machine' | 'shared-machine'
   values: Record<string, string>
@@ -36,12 +36,12 @@ export async function readLayout(
   nodeNames: readonly string[],
   options?: CallOptions,
 ): Promise<CephLayout> {
-  const [listed, pools, crush] = await Promise.all([
+  const [listedOsds, pools, crush] = await Promise.all([
     proxmox.cephOsds(node, options),
     proxmox.cephPools(node, options),
     proxmox.cephCrushMap(node, options),
   ])
-  const osds = listed.map((osd) => ({ ...osd, node: nodeNames.find((name) => name === osd.node) }))
+  const osds = listedOsds.map((osd) => ({ ...osd, node: nodeNames.find((name) => name === osd.node) }))
   return { osds, pools, crush }
 }
 
@@ -53,10 +53,13 @@ export function countNeededPieces({ type, dataChunkCount, minSize }: CephPool): 
 export const countFailureDomains = (osds: readonly PlacedOsd[]): number =>
   new Set(osds.map(({ failureDomain }) => failureDomain)).size
 
-/** Whether Ceph moves data to it. */
+/** Whether Ceph moves data to this OSD. */
 export const acceptsData = ({ isUp, isIn, crushWeight }: CephOsd): boolean => isUp && isIn && crushWeight > 0
 
-/** The pools that lose a copy or chunk when these OSDs stop. It is a doubt unless each of them loses at most one with a node. */
+/**
+ * The pools that lose a copy or chunk when these OSDs stop. The result is a `LayoutDoubt` if a pool's rule is not understood, or
+ * if one node can hold several of its copies.
+ */
 export function findAffectedPools(
   layout: CephLayout,
   status: CephStatus,
@@ -87,7 +90,7 @@ export function findUnlocatedOsd({ osds }: CephLayout): LayoutDoubt | undefined 
   return osd && { reason: 'unknown-machine', values: { osd: `osd.${osd.id}` } }
 }
 
-/** Whether it is as Proxmox creates it: every pool is replicated, can use every OSD, and has one failure domain for each node. */
+/** Whether the layout is as Proxmox creates it: every pool is replicated, can use every OSD, and has one failure domain for each node. */
 export function isPlainLayout(layout: CephLayout): boolean {
   return layout.pools.every((pool) => {
     const osds = placePool(layout, pool)?.osds ?? []
@@ -97,11 +100,11 @@ export function isPlainLayout(layout: CephLayout): boolean {
 }
 
 function findNodeInSeveralDomains(osds: readonly PlacedOsd[]): string | undefined {
-  const used = osds.filter(({ node, isIn, pgCount }) => node !== undefined && (isIn || pgCount > 0))
-  return used.find(({ node }) => countFailureDomains(used.filter((osd) => osd.node === node)) > 1)?.node
+  const usedOsds = osds.filter(({ node, isIn, pgCount }) => node !== undefined && (isIn || pgCount > 0))
+  return usedOsds.find(({ node }) => countFailureDomains(usedOsds.filter((osd) => osd.node === node)) > 1)?.node
 }
 
-/** Undefined if the pool's type or rule is not understood. */
+/** Finds the OSDs that the pool's rule can choose. It finds no placement for a type or a rule that it does not understand. */
 export function placePool({ osds, crush }: CephLayout, pool: CephPool): Placement | undefined {
   const rule = crush.rules.find(({ name }) => name === pool.crushRule)
   const choice = rule && readSimpleRule(rule, pool.size)

@@ -1,3 +1,4 @@
+/** Finds out whether the cluster has its own Ceph, and which node can answer questions about it. */
 import { PveError } from '../../proxmox/errors.ts'
 import type { CallOptions, Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import type { CephState, CephStatus } from '../../proxmox/replies/ceph-status.ts'
@@ -24,6 +25,7 @@ export async function readCeph(proxmox: CephReader, options: CallOptions = {}): 
     return { state: answer.state === 'no-quorum' ? 'silent' : 'absent' }
   } catch (error) {
     if (error instanceof PveError && error.status === 501) return { state: 'absent' }
+
     // A failed request must not stand in the way of a cluster that does not use Ceph.
     const mayUseCeph = await proxmox.storageConfig(options).then(
       (storages) => storages.some(isOnOwnCeph),
@@ -37,11 +39,13 @@ export async function readCeph(proxmox: CephReader, options: CallOptions = {}): 
 async function askInstalledNode(proxmox: CephReader, options: CallOptions): Promise<CephState> {
   const answer = await proxmox.clusterCephState(options)
   if (answer.state !== 'not-installed') return answer
-  const installed = Object.keys(await proxmox.cephVersions(options))
-  if (installed.length === 0) return answer
+
+  const cephNodes = Object.keys(await proxmox.cephVersions(options))
+  if (cephNodes.length === 0) return answer
+
   const { members } = await proxmox.clusterStatus(options)
-  const online = members.find(({ name, online }) => online && installed.includes(name))
-  return proxmox.cephState(online?.name ?? installed[0]!, options)
+  const onlineCephNode = members.find(({ name, online }) => online && cephNodes.includes(name))
+  return proxmox.cephState(onlineCephNode?.name ?? cephNodes[0]!, options)
 }
 
 /** The online node to ask for OSDs and pools. One with a monitor certainly has Ceph installed. */
@@ -49,6 +53,7 @@ export function chooseCephNode(
   { monitors }: CephStatus,
   members: readonly { name: string; online: boolean }[],
 ): string {
-  const online = members.filter((member) => member.online).map(({ name }) => name)
-  return monitors.find(({ name, isInQuorum }) => isInQuorum && online.includes(name))?.name ?? online[0] ?? 'localhost'
+  const onlineNames = members.filter((member) => member.online).map(({ name }) => name)
+  const onlineMonitor = monitors.find(({ name, isInQuorum }) => isInQuorum && onlineNames.includes(name))
+  return onlineMonitor?.name ?? onlineNames[0] ?? 'localhost'
 }

@@ -19,6 +19,6 @@ export const readLayoutArgs = ({ disks, nodes, network }: LayoutArgs): SetupRequ
 /** The chat command for a request. It never has `wipe:yes`, which people must type themselves. */
 export function setupCommand({ storage, disks, nodes, network, release }: SetupRequest): string {
   const values = { name: storage, disks: disks.join(','), nodes: nodes.join(','), network, release }
-  const given = Object.entries(values).filter(([, value]) => value)
-  return ['ceph setup', ...given.map(([name, value]) => `${name}:${value}`)].join(' ')
+  const givenValues = Object.entries(values).filter(([, value]) => value)
+  return ['ceph setup', ...givenValues.map(([name, value]) => `${name}:${value}`)].join(' ')
 }

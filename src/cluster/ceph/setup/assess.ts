@@ -2,6 +2,7 @@
 import { formatSize } from '../../../core/args.ts'
 import { fill } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
+import type { StorageConfig } from '../../../proxmox/port.ts'
 import { type ChosenDisk, describeDisk, isSameDisk } from './disks.ts'
 import { carriesCorosync, copyCount, isOwnCephStorage } from './layout.ts'
 import {
@@ -19,8 +20,8 @@ import {
 import type { Survey, SurveyedNode } from './survey.ts'
 import type { SetupTexts } from './texts.ts'
 
-/** With a smaller share of the raw space in use, the nodes count as uneven. */
-const evenShare = 0.9
+/** If Ceph can fill less than this share of the raw space, the nodes count as uneven in size. */
+const minUsedShare = 0.9
 
 /** The OSDs that hold data now, and the new ones. */
 export const osdsAfter = ({ osds }: Survey, disks: ChosenDisk[]): SizedOsd[] => [
@@ -28,7 +29,7 @@ export const osdsAfter = ({ osds }: Survey, disks: ChosenDisk[]): SizedOsd[] => 
   ...disks,
 ]
 
-const namesOf = (nodes: SurveyedNode[]): string => nodes.map(({ name }) => name).join(', ')
+const joinNodeNames = (nodes: SurveyedNode[]): string => nodes.map(({ name }) => name).join(', ')
 
 export const listDisks = (disks: ChosenDisk[]): string =>
   disks.map((disk) => `${disk.node}: ${describeDisk(disk)}`).join('\n')
@@ -43,18 +44,20 @@ export function describeSpace(osds: SizedOsd[], texts: SetupTexts): Field {
   return { name: texts.fields.space, value: fill(texts.space, sizes) }
 }
 
-/** It promises nothing for an existing Ceph that has fewer than three copies of some data. */
+/** Describes the loss of a node and of a disk. It promises nothing if some existing data has fewer than three copies. */
 export function describeLosses(survey: Survey, osds: SizedOsd[], texts: SetupTexts): Field[] {
-  if (survey.osds.some(({ isUp }) => !isUp) || survey.pools.some(({ size }) => size < copyCount)) {
+  const hasStoppedOsd = survey.osds.some(({ isUp }) => !isUp)
+  const hasPoolWithFewCopies = survey.pools.some(({ size }) => size < copyCount)
+  if (hasStoppedOsd || hasPoolWithFewCopies) {
     return [{ name: texts.fields.nodeLoss, value: texts.mayLackCopies }]
   }
   if (!survey.hasPlainLayout) return [{ name: texts.fields.nodeLoss, value: texts.dependsOnPools }]
 
-  const describe = (bytes: number): string =>
+  const describeRecovery = (bytes: number): string =>
     bytes > 0 ? fill(texts.recovers, { size: formatSize(bytes) }) : texts.staysDegraded
   return [
-    { name: texts.fields.nodeLoss, value: describe(recoverableBytesWithoutNode(osds)) },
-    { name: texts.fields.diskLoss, value: describe(recoverableBytesWithoutDisk(osds)) },
+    { name: texts.fields.nodeLoss, value: describeRecovery(recoverableBytesWithoutNode(osds)) },
+    { name: texts.fields.diskLoss, value: describeRecovery(recoverableBytesWithoutDisk(osds)) },
   ]
 }
 
@@ -68,8 +71,8 @@ export function describeMemory({ nodes }: Survey, osds: SizedOsd[], texts: Setup
 
 export function describeNetwork({ nodes }: Survey, network: string, texts: SetupTexts): Field {
   const speeds = nodes.map(cardSpeedOf)
-  const worst = (['slow', 'unknown'] as const).find((speed) => speeds.includes(speed)) ?? 'fast'
-  return { name: texts.fields.network, value: `${network}. ${texts.speeds[worst]}` }
+  const worstSpeed = (['slow', 'unknown'] as const).find((speed) => speeds.includes(speed)) ?? 'fast'
+  return { name: texts.fields.network, value: `${network}. ${texts.speeds[worstSpeed]}` }
 }
 
 /** What the hardware lacks for Ceph, as sentences. */
@@ -77,29 +80,34 @@ export function findShortages(survey: Survey, osds: SizedOsd[], { shortages }: S
   const osdNodes = nodesOf(osds)
   if (osdNodes.length < copyCount) {
     if (survey.nodes.length < copyCount) return [fill(shortages.nodes, { count: survey.nodes.length })]
-    return [fill(shortages.disks, { nodes: namesOf(survey.nodes.filter(({ name }) => !osdNodes.includes(name))) })]
+    const nodesWithoutOsd = survey.nodes.filter(({ name }) => !osdNodes.includes(name))
+    return [fill(shortages.disks, { nodes: joinNodeNames(nodesWithoutOsd) })]
   }
-  const found: string[] = []
-  const slow = survey.nodes.filter((node) => cardSpeedOf(node) === 'slow')
-  if (slow.length > 0) found.push(fill(shortages.network, { nodes: namesOf(slow) }))
-  const short = survey.nodes.filter((node) => {
+
+  const sentences: string[] = []
+  const slowNodes = survey.nodes.filter((node) => cardSpeedOf(node) === 'slow')
+  if (slowNodes.length > 0) sentences.push(fill(shortages.network, { nodes: joinNodeNames(slowNodes) }))
+
+  const lowMemoryNodes = survey.nodes.filter((node) => {
     const { neededBytes, spareBytes } = memoryOf(node, osds)
     return neededBytes > spareBytes
   })
-  if (short.length > 0) found.push(fill(shortages.memory, { nodes: namesOf(short) }))
-  return found
+  if (lowMemoryNodes.length > 0) sentences.push(fill(shortages.memory, { nodes: joinNodeNames(lowMemoryNodes) }))
+  return sentences
 }
 
-/** What works, but worse than it could. */
+/** Warnings about a setup that works, but worse than it could. */
 export function findRisks(survey: Survey, disks: ChosenDisk[], network: string, { risks }: SetupTexts): string[] {
-  const found: string[] = []
   const osds = osdsAfter(survey, disks)
-  if (!survey.hasPlainLayout) found.push(risks.customLayout)
-  if (carriesCorosync(survey, network)) found.push(fill(risks.corosync, { network }))
-  if (survey.disks.some((disk) => disk.type === 'hdd' && disks.some((one) => isSameDisk(one, disk))))
-    found.push(risks.hdd)
-  if (usableBytes(osds) * copyCount < rawBytes(osds) * evenShare) found.push(risks.uneven)
-  return found
+  const usesHdd = survey.disks.some((disk) => disk.type === 'hdd' && disks.some((chosen) => isSameDisk(chosen, disk)))
+  const areNodesUneven = usableBytes(osds) * copyCount < rawBytes(osds) * minUsedShare
+
+  const warnings: string[] = []
+  if (!survey.hasPlainLayout) warnings.push(risks.customLayout)
+  if (carriesCorosync(survey, network)) warnings.push(fill(risks.corosync, { network }))
+  if (usesHdd) warnings.push(risks.hdd)
+  if (areNodesUneven) warnings.push(risks.uneven)
+  return warnings
 }
 
 export interface Recommendation {
@@ -108,10 +116,14 @@ export interface Recommendation {
   arrays: string[]
 }
 
+function isSharedGuestStorage(storage: StorageConfig): boolean {
+  if (!storage.shared || storage.disabled) return false
+  return storage.content.includes('images') && !isOwnCephStorage(storage)
+}
+
 export function recommend(survey: Survey, shortages: string[]): Recommendation {
-  const arrays = survey.storages
-    .filter((one) => one.shared && !one.disabled && one.content.includes('images') && !isOwnCephStorage(one))
-    .map(({ storage }) => storage)
+  const arrays = survey.storages.filter(isSharedGuestStorage).map(({ storage }) => storage)
+
   if (survey.osds.length > 0) return { choice: 'existing', arrays }
   if (survey.corosyncAddresses.length === 0) return { choice: 'cluster', arrays }
   if (shortages.length === 0) return { choice: 'ceph', arrays }

@@ -28,19 +28,21 @@ type DiskRow = Awaited<ReturnType<Proxmox['hostDisks']>>[number]
 
 const minDiskBytes = 5 * 1024 ** 3
 const minLifeLeftPercent = 10
-/** The list does not tell an active volume group or ZFS pool from an abandoned one, so neither is ever wiped. */
+/** Proxmox's disk list does not tell an active volume group or ZFS pool from an abandoned one, so neither is ever wiped. */
 const activeUse = /mounted|LVM|ZFS|Device Mapper|BIOS boot|raid|mpath/i
 
 /** The whole disks of a node, in the order of their names. */
 export async function readDisks(proxmox: Proxmox, node: string, options?: CallOptions): Promise<Disk[]> {
-  const rows = await proxmox.hostDisks(node, true, options)
+  const includesSmartHealth = true
+  const rows = await proxmox.hostDisks(node, includesSmartHealth, options)
+
   return rows
     .filter(({ parent }) => parent === undefined)
     .sort((a, b) => a.devpath.localeCompare(b.devpath))
     .map((row) => {
       const { devpath, type, size } = row
       const partitions = rows.filter(({ parent }) => parent === devpath)
-      const state = stateOf(row, partitions)
+      const state = classifyDisk(row, partitions)
       const osdIds = [row, ...partitions].flatMap((part) => part.osdIds)
       return {
         node,
@@ -55,10 +57,11 @@ export async function readDisks(proxmox: Proxmox, node: string, options?: CallOp
     })
 }
 
-function stateOf(disk: DiskRow, partitions: DiskRow[]): DiskState {
+function classifyDisk(disk: DiskRow, partitions: DiskRow[]): DiskState {
   const parts = [disk, ...partitions]
   if (parts.some(({ osdIds }) => osdIds.length > 0)) return 'osd'
   if (parts.some(({ used = '', isMounted }) => isMounted || activeUse.test(used))) return 'in-use'
+
   const isWornOut = (disk.lifeLeft ?? 100) < minLifeLeftPercent
   if (isWornOut || classifySmartHealth(disk.health) === 'failing') return 'failing'
   if (disk.type === 'usb') return 'usb'
@@ -82,6 +85,7 @@ export function markSharedDisks(disks: Disk[]): Disk[] {
 /** `sdb` for `/dev/sdb`. */
 export const deviceName = ({ devpath }: ChosenDisk): string => devpath.replace('/dev/', '')
 const diskName = (disk: ChosenDisk): string => `${disk.node}:${deviceName(disk)}`
+
 export const describeDisk = ({ devpath, sizeBytes, serial }: ChosenDisk): string =>
   `${devpath} (${formatSize(sizeBytes)}, S/N ${serial === 'unknown' ? '?' : serial})`
 
@@ -102,6 +106,7 @@ export function findDisks(disks: Disk[], given: string): Disk[] {
 /** @throws Refused unless the disk is empty and suited */
 export function requireEmpty(disk: Disk): void {
   if (disk.state === 'empty') return
+
   const values = { node: disk.node, disk: describeDisk(disk) }
   if (disk.state === 'has-data') throw new Refused('ceph-disk-has-data', values)
   if (disk.state === 'in-use' || disk.state === 'osd') throw new Refused('ceph-disk-in-use', values)
@@ -113,7 +118,8 @@ export function requireEmpty(disk: Disk): void {
  * @throws Refused `ceph-disk-changed`
  */
 export async function rereadDisk(proxmox: Proxmox, chosen: ChosenDisk): Promise<Disk> {
-  const disk = (await readDisks(proxmox, chosen.node)).find((one) => isSameDisk(one, chosen))
+  const currentDisks = await readDisks(proxmox, chosen.node)
+  const disk = currentDisks.find((current) => isSameDisk(current, chosen))
   if (!disk) throw new Refused('ceph-disk-changed', { node: chosen.node, disk: describeDisk(chosen) })
   return disk
 }

@@ -21,7 +21,7 @@ export const SetupRequest = z.object({
 })
 export type SetupRequest = z.output<typeof SetupRequest>
 
-/** Everything that is still missing. */
+/** The parts of Ceph that are still missing, and the nodes that get them. */
 export interface Layout {
   storage: string
   network: string
@@ -37,30 +37,25 @@ export interface Layout {
 
 export function planLayout(survey: Survey, request: SetupRequest): Layout {
   const { nodes, monitors, managers, osds } = survey
-  const nodeCount = new Set([...nodes.map(({ name }) => name), ...osds.map(({ node }) => node)]).size
+  const nodeNames = nodes.map(({ name }) => name)
+  const nodeCount = new Set([...nodeNames, ...osds.map(({ node }) => node)]).size
   if (nodeCount < copyCount) throw new Refused('ceph-few-nodes', { count: nodeCount })
-  const outsider = monitors.find(({ node, isInQuorum }) => !isInQuorum && nodes.some(({ name }) => name === node))
-  if (outsider) throw new Refused('ceph-monitor-outside', { node: outsider.node })
+
+  const monitorWithoutQuorum = monitors.find(({ node, isInQuorum }) => !isInQuorum && nodeNames.includes(node))
+  if (monitorWithoutQuorum) throw new Refused('ceph-monitor-outside', { node: monitorWithoutQuorum.node })
 
   const disks = chooseDisks(survey, request)
   const osdNodes = new Set([...osds, ...disks].map(({ node }) => node))
   if (osdNodes.size < copyCount) {
-    const without = nodes.map(({ name }) => name).filter((name) => !osdNodes.has(name))
-    throw new Refused('ceph-few-disks', { nodes: without.join(', ') })
+    const nodesWithoutOsd = nodeNames.filter((name) => !osdNodes.has(name))
+    throw new Refused('ceph-few-disks', { nodes: nodesWithoutOsd.join(', ') })
   }
-  const candidates = nodes.map(({ name }) => name).filter((name) => osdNodes.has(name))
-  const missing = (daemons: { node: string }[]): string[] =>
-    candidates
-      .filter((name) => !daemons.some(({ node }) => node === name))
-      .slice(0, Math.max(0, copyCount - daemons.length))
-  const monitorNodes = missing(monitors)
+
+  const daemonCandidates = nodeNames.filter((name) => osdNodes.has(name))
+  const monitorNodes = chooseDaemonNodes(daemonCandidates, monitors)
+
   const network = chooseNetwork(survey, request)
-  for (const node of nodes) {
-    const count = countAddresses(node, network)
-    if (count === 0) throw new Refused('ceph-no-address', { node: node.name, network })
-    if (count > 1 && monitorNodes.includes(node.name))
-      throw new Refused('ceph-several-addresses', { node: node.name, network })
-  }
+  requirePublicNetwork(survey, network, monitorNodes)
   requireClusterNetwork(survey, disks)
 
   const storage = request.storage ?? survey.storages.find(isOwnCephStorage)?.storage ?? 'ceph'
@@ -72,10 +67,17 @@ export function planLayout(survey: Survey, request: SetupRequest): Layout {
     needsInit: !survey.isInitialized,
     monitorNodes,
     // Proxmox creates the first manager together with the first monitor.
-    managerNodes: monitors.length === 0 ? monitorNodes.slice(1) : missing(managers),
+    managerNodes: monitors.length === 0 ? monitorNodes.slice(1) : chooseDaemonNodes(daemonCandidates, managers),
     disks: disks.map((disk) => ChosenDisk.parse(disk)),
     storageStep: chooseStorageStep(survey, storage),
   }
+}
+
+/** The nodes that get a new monitor or manager, so that there are `copyCount` of that kind. */
+function chooseDaemonNodes(candidates: string[], existingDaemons: { node: string }[]): string[] {
+  const missingCount = Math.max(0, copyCount - existingDaemons.length)
+  const nodesWithoutDaemon = candidates.filter((name) => !existingDaemons.some(({ node }) => node === name))
+  return nodesWithoutDaemon.slice(0, missingCount)
 }
 
 export const isComplete = ({ installNodes, monitorNodes, managerNodes, disks, storageStep }: Layout): boolean =>
@@ -94,32 +96,47 @@ export function chooseDisks({ disks, osds }: Survey, request: SetupRequest): Dis
     if (request.mayWipe) throw new Refused('ceph-wipe-unnamed')
     return disks.filter(({ state }) => state === 'empty')
   }
-  const named = request.disks.flatMap((name) => findDisks(disks, name))
+
+  const namedDisks = request.disks.flatMap((name) => findDisks(disks, name))
   const isOsd = (disk: Disk): boolean => osds.some(({ id, node }) => node === disk.node && disk.osdIds.includes(id))
-  const chosen = disks.filter((disk) => named.includes(disk) && !isOsd(disk))
-  for (const disk of chosen) {
-    if (!(disk.hasData && request.mayWipe)) requireEmpty(disk)
+  const chosenDisks = disks.filter((disk) => namedDisks.includes(disk) && !isOsd(disk))
+
+  for (const disk of chosenDisks) {
+    const willBeWiped = disk.hasData && request.mayWipe
+    if (!willBeWiped) requireEmpty(disk)
   }
-  return chosen
+  return chosenDisks
 }
 
 /** An existing ceph.conf can list several networks. */
-const contains = (networks: string, address: string): boolean =>
+const containsAddress = (networks: string, address: string): boolean =>
   networks.split(/[,\s]+/).some((network) => isInNetwork(address, network))
 
 const countAddresses = ({ addresses }: SurveyedNode, network: string): number =>
-  addresses.filter(({ address }) => contains(network, address)).length
+  addresses.filter(({ address }) => containsAddress(network, address)).length
 
-/** Proxmox creates an OSD only on a node with an address in that network. One with IPv6 cannot be checked here. */
+/** Every node needs an address in the public network, and a node that gets a monitor needs exactly one. */
+function requirePublicNetwork({ nodes }: Survey, network: string, monitorNodes: string[]): void {
+  for (const node of nodes) {
+    const addressCount = countAddresses(node, network)
+    if (addressCount === 0) throw new Refused('ceph-no-address', { node: node.name, network })
+    if (addressCount > 1 && monitorNodes.includes(node.name))
+      throw new Refused('ceph-several-addresses', { node: node.name, network })
+  }
+}
+
+/** Proxmox creates an OSD only on a node with an address in the cluster network. An IPv6 network cannot be checked here. */
 function requireClusterNetwork({ nodes, clusterNetwork }: Survey, disks: ChosenDisk[]): void {
   if (clusterNetwork === '' || clusterNetwork.includes(':')) return
+
   const osdNodes = nodes.filter(({ name }) => disks.some(({ node }) => node === name))
-  const outside = osdNodes.find((node) => countAddresses(node, clusterNetwork) === 0)
-  if (outside) throw new Refused('ceph-no-address', { node: outside.name, network: clusterNetwork })
+  const nodeWithoutAddress = osdNodes.find((node) => countAddresses(node, clusterNetwork) === 0)
+  if (nodeWithoutAddress)
+    throw new Refused('ceph-no-address', { node: nodeWithoutAddress.name, network: clusterNetwork })
 }
 
 export const carriesCorosync = ({ corosyncAddresses }: Survey, network: string): boolean =>
-  corosyncAddresses.some((address) => contains(network, address))
+  corosyncAddresses.some((address) => containsAddress(network, address))
 
 /** The IPv4 networks in which every node has an address. */
 function findCommonNetworks({ nodes }: Survey): string[] {
@@ -127,38 +144,45 @@ function findCommonNetworks({ nodes }: Survey): string[] {
   return networks.filter((network) => nodes.every((node) => countAddresses(node, network) > 0)).sort()
 }
 
-/** Without a wish, it prefers a network that corosync does not use. */
+/** Chooses Ceph's public network. If none is requested or configured, it prefers one that corosync does not use. */
 export function chooseNetwork(survey: Survey, request: SetupRequest): string {
   const existing = networkOf(survey.publicNetwork) ?? survey.publicNetwork
+
   if (request.network !== undefined) {
     const wanted = networkOf(request.network)
     if (!wanted) throw new Refused('ceph-bad-network', { given: request.network })
     if (existing && existing !== wanted) throw new Refused('ceph-other-network', { network: existing })
-    const outside = survey.nodes.find((node) => countAddresses(node, wanted) === 0)
-    if (outside) throw new Refused('ceph-no-address', { node: outside.name, network: wanted })
+
+    const nodeWithoutAddress = survey.nodes.find((node) => countAddresses(node, wanted) === 0)
+    if (nodeWithoutAddress) throw new Refused('ceph-no-address', { node: nodeWithoutAddress.name, network: wanted })
     return wanted
   }
+
   if (existing) return existing
-  const common = findCommonNetworks(survey)
-  const chosen = common.find((network) => !carriesCorosync(survey, network)) ?? common[0]
+
+  const commonNetworks = findCommonNetworks(survey)
+  const chosen = commonNetworks.find((network) => !carriesCorosync(survey, network)) ?? commonNetworks[0]
   if (!chosen) throw new Refused('ceph-no-network')
   return chosen
 }
 
 function chooseStorageStep({ storages, pools }: Survey, name: string): Layout['storageStep'] {
   if (!/^[a-z][\w.-]*[a-z0-9]$/i.test(name)) throw new Refused('ceph-bad-name', { name })
-  const storage = storages.find((one) => one.storage.toLowerCase() === name.toLowerCase())
+
+  const storage = storages.find((config) => config.storage.toLowerCase() === name.toLowerCase())
   if (storage) {
     const hasPool = pools.some((pool) => pool.name === (storage.options.pool ?? 'rbd'))
     if (storage.storage === name && isOwnCephStorage(storage) && hasPool) return 'none'
     throw new Refused('ceph-name-taken', { name })
   }
-  const pool = pools.find((one) => one.name === name)
+
+  const pool = pools.find((candidate) => candidate.name === name)
   if (!pool) return 'create-pool'
+
   // A second storage on a pool would list the same disks twice, and deleting a guest could then delete both.
-  const hasStorage = storages.some((one) => isOwnCephStorage(one) && one.options.pool === name)
-  const hasCopies = pool.type === 'replicated' && pool.size >= copyCount && pool.minSize >= minCopyCount
-  const isSuited = hasCopies && pool.applications.includes('rbd')
+  const hasStorage = storages.some((config) => isOwnCephStorage(config) && config.options.pool === name)
+  const hasEnoughCopies = pool.type === 'replicated' && pool.size >= copyCount && pool.minSize >= minCopyCount
+  const isSuited = hasEnoughCopies && pool.applications.includes('rbd')
   if (hasStorage || !isSuited) throw new Refused('ceph-name-taken', { name })
   return 'add-storage'
 }

@@ -14,8 +14,9 @@ const releaseNames: Readonly<Record<number, string>> = {
   20: 'tentacle',
 }
 
+/** The releases that a node can install. */
 interface Offer {
-  /** The oldest first. */
+  /** The oldest comes first. */
   releases: string[]
   recommended: string | undefined
 }
@@ -30,23 +31,24 @@ export async function chooseRelease(
   wanted: string | undefined,
   options?: CallOptions,
 ): Promise<string> {
-  const bareNodes = survey.nodes.filter(({ cephState }) => cephState === 'not-installed').map(({ name }) => name)
+  const nodesWithoutCeph = survey.nodes.filter(({ cephState }) => cephState === 'not-installed').map(({ name }) => name)
   const [installed, offers] = await Promise.all([
-    readInstalledRelease(proxmox, survey, bareNodes, options),
-    requestEach(bareNodes, async (node) => ({ node, ...(await readOffer(proxmox, node, options)) })),
+    readInstalledRelease(proxmox, survey, nodesWithoutCeph, options),
+    requestEach(nodesWithoutCeph, async (node) => ({ node, ...(await readOffer(proxmox, node, options)) })),
   ])
 
-  const named = wanted && nameRelease(wanted)
-  if (named && installed && named !== installed) throw new Refused('ceph-other-release', { release: installed })
+  const wantedName = wanted && toReleaseName(wanted)
+  if (wantedName && installed && wantedName !== installed)
+    throw new Refused('ceph-other-release', { release: installed })
 
   // Nodes can be at different versions of Proxmox, so the recommendation of one may not suit all.
   const recommended = offers.flatMap((offer) => offer.recommended ?? [])
-  const common = recommended.find((name) => offers.every(({ releases }) => releases.includes(name)))
-  const release = installed ?? named ?? common ?? recommended[0] ?? 'unknown'
+  const commonRecommendation = recommended.find((name) => offers.every(({ releases }) => releases.includes(name)))
+  const release = installed ?? wantedName ?? commonRecommendation ?? recommended[0] ?? 'unknown'
 
-  const lacking = offers.find(({ releases }) => !releases.includes(release))
-  if (!lacking) return release
-  const values = { node: lacking.node, release, releases: lacking.releases.join(', ') || '-' }
+  const lackingOffer = offers.find(({ releases }) => !releases.includes(release))
+  if (!lackingOffer) return release
+  const values = { node: lackingOffer.node, release, releases: lackingOffer.releases.join(', ') || '-' }
   throw new Refused(installed ? 'ceph-release-behind' : 'ceph-no-release', values)
 }
 
@@ -58,26 +60,28 @@ export async function requireOffered(
   options: CallOptions,
 ): Promise<void> {
   const { releases } = await readOffer(proxmox, node, options)
-  if (releases.includes(nameRelease(wanted))) return
+  if (releases.includes(toReleaseName(wanted))) return
   throw new Refused('ceph-no-release', { node, release: wanted, releases: releases.join(', ') })
 }
 
 /** `squid` for `Squid`, `19` and `19.2`. */
-const nameRelease = (given: string): string => releaseNames[Number(given.split('.')[0])] ?? given.toLowerCase()
+const toReleaseName = (given: string): string => releaseNames[Number(given.split('.')[0])] ?? given.toLowerCase()
 
 async function readInstalledRelease(
   proxmox: Proxmox,
   { nodes }: Survey,
-  bareNodes: string[],
+  nodesWithoutCeph: string[],
   options?: CallOptions,
 ): Promise<string | undefined> {
-  const reported = Object.entries(await proxmox.cephVersions(options)).filter(([node]) => !bareNodes.includes(node))
+  const reported = Object.entries(await proxmox.cephVersions(options)).filter(
+    ([node]) => !nodesWithoutCeph.includes(node),
+  )
   const versions = reported.map(([, version]) => version)
 
-  // Before Ceph is initialized, as after an interrupted setup, only the packages tell.
-  const withCeph = nodes.find(({ name }) => !bareNodes.includes(name))
-  if (versions.length === 0 && withCeph) {
-    const packages = await proxmox.installedPackages(withCeph.name, options)
+  // Before Ceph is initialized, as after an interrupted setup, only the installed packages show the release.
+  const nodeWithCeph = nodes.find(({ name }) => !nodesWithoutCeph.includes(name))
+  if (versions.length === 0 && nodeWithCeph) {
+    const packages = await proxmox.installedPackages(nodeWithCeph.name, options)
     versions.push(...packages.filter(({ name }) => name === 'ceph').map(({ version }) => version))
   }
 
@@ -92,18 +96,22 @@ async function readOffer(proxmox: Proxmox, node: string, options?: CallOptions):
     return { releases: installable.map(({ name }) => name), recommended: recommended?.name }
   } catch (error) {
     if (!(error instanceof PveError && error.status === 501)) throw error
-    return knownOffer((await proxmox.capabilities(options)).version)
+    return findKnownOffer((await proxmox.capabilities(options)).version)
   }
 }
 
-/** For the versions of Proxmox VE that do not list their releases. */
-function knownOffer({ major, minor }: Version): Offer {
+/** Older versions of Proxmox VE do not list their releases of Ceph, so these are listed here. */
+function findKnownOffer({ major, minor }: Version): Offer {
   if (major === 9 && minor < 2) return { releases: ['squid'], recommended: 'squid' }
   if (major >= 9) return { releases: ['squid', 'tentacle'], recommended: 'tentacle' }
-  if (major === 7)
-    return { releases: minor >= 3 ? ['octopus', 'pacific', 'quincy'] : ['octopus', 'pacific'], recommended: 'pacific' }
+
+  if (major === 7) {
+    if (minor >= 3) return { releases: ['octopus', 'pacific', 'quincy'], recommended: 'pacific' }
+    return { releases: ['octopus', 'pacific'], recommended: 'pacific' }
+  }
+
+  // What remains is Proxmox VE 8.
   if (minor >= 3) return { releases: ['quincy', 'reef', 'squid'], recommended: 'squid' }
-  return minor >= 1
-    ? { releases: ['quincy', 'reef'], recommended: 'reef' }
-    : { releases: ['quincy'], recommended: 'quincy' }
+  if (minor >= 1) return { releases: ['quincy', 'reef'], recommended: 'reef' }
+  return { releases: ['quincy'], recommended: 'quincy' }
 }

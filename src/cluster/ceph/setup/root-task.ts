@@ -32,7 +32,7 @@ export function runRootTask<Step extends string>(context: StepContext<Step>, tas
   return runAsStep(context, task, () => runAsRoot(context, task))
 }
 
-/** Also for what the API of Proxmox cannot do at all. */
+/** Asks a person to paste the line. Changes for which Proxmox has no API call always go this way. */
 export const runPastedTask = <Step extends string>(context: StepContext<Step>, task: PastedTask<Step>): Promise<void> =>
   runAsStep(context, task, () => runByPaste(context, task))
 
@@ -53,12 +53,15 @@ async function runAsRoot<Step extends string>(context: StepContext<Step>, task: 
   const { step, round, node, type, id } = task
   const place = { host: node, cluster: context.job.cluster }
   const root = await logInAsRoot(context.root, place, await readRootPassword(context, step, place))
+
   async function send(): Promise<string> {
     await task.check()
     return task.send(root)
   }
+
   try {
-    await context.follow(step, await context.effect(step, { node, types: [type], id, by: root, send }, round))
+    const startedTask = await context.effect(step, { node, types: [type], id, by: root, send }, round)
+    await context.follow(step, startedTask)
   } finally {
     await root.close()
   }
@@ -74,13 +77,14 @@ async function runByPaste<Step extends string>(context: StepContext<Step>, task:
 
   const { says, words } = context
   // Each line gets a message of its own, because an edited one notifies nobody.
-  const name = `paste-${task.step}-${task.round}`
+  const messageName = `paste-${task.step}-${task.round}`
   const title = fill(words.hosts.paste.title, { node: task.node })
-  await says(name, { title, state: 'waiting', text: words.cephSetup.pasteHow, log: [task.shellLine] })
+  await says(messageName, { title, state: 'waiting', text: words.cephSetup.pasteHow, log: [task.shellLine] })
+
   try {
     await waitFor(context, pasteWithinMs, task.hasBegun)
   } finally {
     // The line is safe only while the job checks the cluster.
-    await says(name, { title: words.hosts.paste.ended, state: 'info' })
+    await says(messageName, { title: words.hosts.paste.ended, state: 'info' })
   }
 }

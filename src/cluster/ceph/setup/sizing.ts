@@ -27,10 +27,15 @@ export const nodesOf = (osds: { node: string }[]): string[] => [...new Set(osds.
 
 /** A node holds at most one copy, so the other nodes must have room for the rest: with three nodes, the smallest decides. */
 export function usableBytes(osds: SizedOsd[], poolSize: number = copyCount): number {
-  const sizes = nodesOf(osds)
+  const nodeSizes = nodesOf(osds)
     .map((name) => rawBytes(osds.filter(({ node }) => node === name)))
     .sort((a, b) => b - a)
-  const limits = Array.from({ length: poolSize }, (_, skipped) => sum(sizes.slice(skipped)) / (poolSize - skipped))
+
+  // Even if each of the largest nodes holds one copy, the remaining copies must fit on the smaller ones.
+  const limits = Array.from(
+    { length: poolSize },
+    (_, skippedCount) => sum(nodeSizes.slice(skippedCount)) / (poolSize - skippedCount),
+  )
   return Math.min(...limits)
 }
 
@@ -43,9 +48,9 @@ export const recoverableBytesWithoutDisk = (osds: SizedOsd[]): number =>
 
 /** Ceph needs 1 GiB for each TiB of disks, and the cache of each OSD. */
 export function memoryOf(node: SurveyedNode, osds: SizedOsd[]): { neededBytes: number; spareBytes: number } {
-  const own = osds.filter((osd) => osd.node === node.name)
+  const nodeOsds = osds.filter((osd) => osd.node === node.name)
   return {
-    neededBytes: (rawBytes(own) / TiB) * GiB + own.length * memoryPerOsdBytes,
+    neededBytes: (rawBytes(nodeOsds) / TiB) * GiB + nodeOsds.length * memoryPerOsdBytes,
     spareBytes: Math.max(0, node.memoryBytes - node.guestMemoryBytes - memoryForProxmoxBytes),
   }
 }

@@ -1,4 +1,4 @@
-/** Reads what the nodes have for Ceph, and what exists of Ceph already. */
+/** Reads the disks, networks and memory of the nodes, and the parts of Ceph that exist already. */
 import { Refused } from '../../../core/errors.ts'
 import { findAnyNode } from '../../../core/guests/find.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -35,7 +35,7 @@ interface ExistingCeph {
   managers: CephDaemon[]
   osds: LocatedOsd[]
   pools: readonly CephPool[]
-  /** The figures of a plan hold only for such a layout. */
+  /** The pools are as Proxmox creates them. The figures of a plan hold only for such a layout. */
   hasPlainLayout: boolean
 }
 
@@ -47,7 +47,7 @@ export interface Survey extends ExistingCeph {
 }
 
 /**
- * @param nodeNames all nodes if it is empty
+ * @param nodeNames the nodes to read; an empty list means all nodes
  * @throws Refused if the cluster or Ceph has no quorum, or a node is unknown or offline
  */
 export async function readSurvey(
@@ -63,10 +63,11 @@ export async function readSurvey(
     proxmox.storageConfig({ signal }),
   ])
   if (status.cluster?.quorate === false) throw new Refused('no-quorum', { cluster })
-  const named = nodeNames.map((name) => findAnyNode(status.members, name, cluster))
-  const members = status.members.filter((member) => named.length === 0 || named.includes(member))
-  const offline = members.find(({ online }) => !online)
-  if (offline) throw new Refused('ceph-node-offline', { node: offline.name })
+
+  const namedMembers = nodeNames.map((name) => findAnyNode(status.members, name, cluster))
+  const members = status.members.filter((member) => namedMembers.length === 0 || namedMembers.includes(member))
+  const offlineMember = members.find(({ online }) => !online)
+  if (offlineMember) throw new Refused('ceph-node-offline', { node: offlineMember.name })
 
   const nodes = await requestEach(members.map(({ name }) => name).sort(), async (name) => {
     // Node.js warns about a signal with too many listeners.
@@ -79,7 +80,8 @@ export async function readSurvey(
       proxmox.hostStatus(name, options),
       readDisks(proxmox, name, options),
     ])
-    const running = guests.filter((guest) => guest.node === name && guest.status === 'running')
+
+    const runningGuests = guests.filter((guest) => guest.node === name && guest.status === 'running')
     return {
       name,
       addresses,
@@ -87,9 +89,10 @@ export async function readSurvey(
       cephState: ceph.state,
       cardNames: cards.filter(({ isNetwork }) => isNetwork).map((card) => card.name),
       memoryBytes: host.memory,
-      guestMemoryBytes: running.reduce((sum, { maxMemory }) => sum + maxMemory, 0),
+      guestMemoryBytes: runningGuests.reduce((sum, { maxMemory }) => sum + maxMemory, 0),
     }
   })
+
   const memberNames = status.members.map(({ name }) => name)
   return {
     ...(await readExistingCeph(proxmox, nodes, memberNames, { signal })),
@@ -107,7 +110,8 @@ async function readExistingCeph(
   options: CallOptions,
 ): Promise<ExistingCeph> {
   if (nodes.some(({ cephState }) => cephState === 'no-quorum')) throw new Refused('ceph-not-answering')
-  const nothing = {
+
+  const noCeph = {
     isInitialized: false,
     publicNetwork: '',
     clusterNetwork: '',
@@ -119,11 +123,11 @@ async function readExistingCeph(
   }
   const node =
     nodes.find(({ cephState }) => cephState === 'running') ?? nodes.find(({ cephState }) => cephState === 'no-monitor')
-  if (!node) return nothing
+  if (!node) return noCeph
 
   const config = await proxmox.cephConfig(node.name, options)
   const { public_network: publicNetwork = '', cluster_network: clusterNetwork = '' } = config
-  const initialized = { ...nothing, isInitialized: true, publicNetwork, clusterNetwork }
+  const initialized = { ...noCeph, isInitialized: true, publicNetwork, clusterNetwork }
   if (node.cephState === 'no-monitor') return initialized
 
   const [status, monitors, managers] = await Promise.all([

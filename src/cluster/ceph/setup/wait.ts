@@ -1,3 +1,4 @@
+/** Waits for Ceph to show the result of a step of a job. */
 import { Refused } from '../../../core/errors.ts'
 import type { RunContext, WorkerWords } from '../../../core/worker.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -11,30 +12,32 @@ export type StepContext<Step extends string> = Omit<
 
 /** How long a daemon may take to join after its task has ended. */
 export const startsWithinMs = 180_000
+/** Ceph is asked every second for this long, and less often afterwards. */
 const quickPhaseMs = 60_000
 
 /**
- * Waits until `look` returns something, and returns false if it does not in time. Only a refusal ends the wait early: Ceph
+ * Waits until `probe` returns something, and returns false if it does not in time. Only a refusal ends the wait early: Ceph
  * does not answer during an election, and a wait of hours must outlast a restart of the API.
  */
 export async function waitFor<T>(
   { until }: Pick<StepContext<never>, 'until'>,
   withinMs: number,
-  look: () => Promise<T | false | undefined>,
+  probe: () => Promise<T | false | undefined>,
 ): Promise<T | false> {
-  async function tryLook(): Promise<T | undefined> {
+  async function tryProbe(): Promise<T | undefined> {
     try {
-      return (await look()) || undefined
+      return (await probe()) || undefined
     } catch (error) {
       if (error instanceof Refused) throw error
       return undefined
     }
   }
-  const early = await until(tryLook, { everyMs: 1000, withinMs: quickPhaseMs })
-  return early ?? (await until(tryLook, { everyMs: 5000, withinMs: withinMs - quickPhaseMs })) ?? false
+
+  const earlyResult = await until(tryProbe, { everyMs: 1000, withinMs: quickPhaseMs })
+  return earlyResult ?? (await until(tryProbe, { everyMs: 5000, withinMs: withinMs - quickPhaseMs })) ?? false
 }
 
-/** Undefined while the monitors do not answer. */
+/** Reads the status of Ceph. There is none while the monitors do not answer. */
 export async function readStatus(proxmox: Proxmox, node: string): Promise<CephStatus | undefined> {
   const ceph = await proxmox.cephState(node)
   return ceph.state === 'running' ? ceph.status : undefined
