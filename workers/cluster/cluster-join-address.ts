@@ -16,8 +16,8 @@ import clusterJoin from './cluster-join.ts'
 const { en, es } = clusterJoin.text
 
 /**
- * Joins a host that is in no file: asks it for its name, then goes on as `cluster-join`. The requester enters both passwords.
- * It declares no need for root, so any worker runs it, and the stored passwords are out of its reach.
+ * Joins a host that quorum.yaml does not list: asks it for its name, then goes on as `cluster-join`. The requester enters both
+ * passwords. It declares no need for root, so any worker runs it, and the stored passwords are out of its reach.
  */
 export default defineWorker({
   payload: NewHost.extend({
@@ -87,12 +87,12 @@ async function readNewName(host: ProxmoxPort, cluster: ProxmoxPort, newHost: New
   const name = (members.find(({ local }) => local) ?? members[0])?.name
   if (name === undefined || !isNodeName(name)) throw new Refused('join-bad-name', { address })
 
-  const isSame = (other: string): boolean => other.toLowerCase() === name.toLowerCase()
+  const isSameName = (other: string): boolean => other.toLowerCase() === name.toLowerCase()
   const status = await cluster.clusterStatus()
-  const member = status.members.map((one) => one.name).find(isSame)
+  const member = status.members.map((node) => node.name).find(isSameName)
   if (member) throw new Refused('join-name-in-use', { address, node: member, cluster: status.cluster?.name })
 
-  const reserved = newHost.reservedNames.find(isSame)
+  const reserved = newHost.reservedNames.find(isSameName)
   if (reserved) throw new Refused('join-name-reserved', { address, node: reserved })
   return name
 }
@@ -110,7 +110,7 @@ function rewordError(error: unknown, endpoint: string): unknown {
   if (code === 'root-password') return new Refused('root-password', { ...values, address }, { raw })
 
   const hint = (clusterErrorsEn as Record<string, Sentence>)[code]?.hint ?? ''
-  const namesNode = hint.includes('cluster remove {host}')
-  if (namesNode || !hint.includes('cluster join {host}')) return error
+  const suggestsRemoval = hint.includes('cluster remove {host}')
+  if (suggestsRemoval || !hint.includes('cluster join {host}')) return error
   return new Refused(code, { ...values, host: address }, { raw })
 }

@@ -1,6 +1,6 @@
 /**
- * The one answer to "may this node stop". It lists what speaks against it; each command decides which objections it refuses
- * and which it lets a person confirm.
+ * Decides whether a node may stop. It lists the objections; each command decides which of them it refuses and which it lets a
+ * person confirm.
  */
 
 import type { Language } from '../../core/language.ts'
@@ -40,7 +40,7 @@ export interface StopFacts {
   voters: Voters
   cephLoss: CephLoss
   services: readonly HaService[]
-  /** For the guests on the node. Empty if the caller migrates them first. */
+  /** What happens to each guest on the node. It is empty if the caller migrates them first. */
   predictions: readonly Prediction[]
 }
 

@@ -1,4 +1,4 @@
-/** The one answer to "which node may receive guests", for everything that chooses, checks or predicts a target. */
+/** Decides which nodes may receive guests. Everything that chooses, checks or predicts a target node asks here. */
 import type { ManagerStatus } from '../../proxmox/port.ts'
 
 /**
@@ -15,7 +15,7 @@ export interface IntakeFacts {
 
 /** The HA manager places guests only on nodes in its state `online`, and drops orders to move one to any other node. */
 export function judgeIntake({ nodes, manager }: IntakeFacts, name: string): Intake {
-  const node = nodes.find((one) => one.name === name)
+  const node = nodes.find((candidate) => candidate.name === name)
   // In the first seconds after its start, the status of an online node is `unknown`.
   if (!node || node.status === 'offline') return 'offline'
 

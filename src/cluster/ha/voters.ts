@@ -6,7 +6,7 @@ export async function readVoters(proxmox: Proxmox, options: CallOptions): Promis
   return readVotersOf(await proxmox.clusterStatus(options), proxmox, options)
 }
 
-/** The same for a status that has been read already. If the votes cannot be read, each node counts as one. */
+/** Reads the voters for a status that has been read already. If the votes cannot be read, each node counts as one. */
 export async function readVotersOf(
   { cluster, members }: ClusterStatus,
   proxmox: Proxmox,

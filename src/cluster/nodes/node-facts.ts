@@ -1,3 +1,4 @@
+/** Reads the hardware, network, repositories and clocks of the nodes, for `node check`. */
 import { seenNow } from '../../core/guests/find.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { present } from '../../proxmox/replies/parse.ts'
@@ -5,7 +6,7 @@ import { parseQdevice } from '../ha/quorum.ts'
 import type { ClusterFacts } from './node-check.ts'
 
 /** Storage types that need memory on the node. */
-const memoryBound = new Set(['zfspool', 'zfs', 'rbd', 'cephfs'])
+const memoryBoundTypes = new Set(['zfspool', 'zfs', 'rbd', 'cephfs'])
 
 /**
  * Reads what `checkNodes` needs, all requests in parallel. Facts that cannot be read are absent.
@@ -22,29 +23,40 @@ export async function readNodes(
     orUndefined(proxmox.corosyncNodes({ signal })),
     orUndefined(proxmox.qdevice({ signal })),
   ])
-  const online = nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
-  const measured = await Promise.all(
-    online.map((name) => readNode(proxmox, name, name === withDiskHealth, separate(signal))),
+
+  const onlineNames = nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
+  const nodeDetails = await Promise.all(
+    onlineNames.map((name) =>
+      readNode(proxmox, name, { withDiskHealth: name === withDiskHealth }, deriveSignal(signal)),
+    ),
   )
-  const seen = seenNow(storages, nodes)
+
+  const currentStorages = seenNow(storages, nodes)
   const hosts = nodes.map(({ name }) => {
-    const running = guests.filter((guest) => guest.node === name && guest.status === 'running')
-    const served = seen.filter((one) => one.node === name && one.status === 'available' && memoryBound.has(one.type))
+    const runningGuests = guests.filter((guest) => guest.node === name && guest.status === 'running')
+    const servedStorages = currentStorages.filter(
+      ({ node, status, type }) => node === name && status === 'available' && memoryBoundTypes.has(type),
+    )
     return present({
       name,
-      online: online.includes(name),
-      served: served.reduce((sum, { total = 0 }) => sum + total, 0),
-      promised: running.reduce((sum, { maxMemory }) => sum + maxMemory, 0),
+      online: onlineNames.includes(name),
+      served: servedStorages.reduce((sum, { total = 0 }) => sum + total, 0),
+      promised: runningGuests.reduce((sum, { maxMemory }) => sum + maxMemory, 0),
       address: members.find((member) => member.name === name)?.ip,
-      ...measured[online.indexOf(name)],
+      ...nodeDetails[onlineNames.indexOf(name)],
     })
   })
-  return corosync && corosync.length > 0
-    ? { hosts, corosync, qdevice: parseQdevice(device ?? {}, corosync.length) }
-    : { hosts }
+
+  if (!corosync || corosync.length === 0) return { hosts }
+  return { hosts, corosync, qdevice: parseQdevice(device ?? {}, corosync.length) }
 }
 
-async function readNode(proxmox: ProxmoxPort, node: string, withDiskHealth: boolean, signal: AbortSignal) {
+async function readNode(
+  proxmox: ProxmoxPort,
+  node: string,
+  { withDiskHealth }: { withDiskHealth: boolean },
+  signal: AbortSignal,
+) {
   const [status, disks, network, cards, repositories, aptSources, subscription] = await Promise.all([
     orUndefined(proxmox.hostStatus(node, { signal })),
     orUndefined(proxmox.hostDisks(node, withDiskHealth, { signal })),
@@ -57,22 +69,23 @@ async function readNode(proxmox: ProxmoxPort, node: string, withDiskHealth: bool
   return present({ status, disks, interfaces: network?.interfaces, cards, repositories, aptSources, subscription })
 }
 
-interface Place {
+interface ClockSource {
   node: string
   proxmox: Pick<ProxmoxPort, 'nodeTime'>
 }
 
-/** Node → its time in seconds. All clocks are read at the same moment, and twice, since a slow answer distorts the time. */
-export const readClocks = async (places: readonly Place[], signal: AbortSignal) => [
-  await readTimes(places, signal),
-  await readTimes(places, signal),
+/** Reads the time of all nodes at the same moment, in seconds. It does so twice, because a slow answer distorts the time. */
+export const readClocks = async (sources: readonly ClockSource[], signal: AbortSignal) => [
+  await readTimes(sources, signal),
+  await readTimes(sources, signal),
 ]
 
-async function readTimes(places: readonly Place[], signal: AbortSignal) {
+async function readTimes(sources: readonly ClockSource[], signal: AbortSignal) {
   const times = await Promise.all(
-    places.map(({ node, proxmox }) => orUndefined(proxmox.nodeTime(node, { signal: separate(signal) }))),
+    sources.map(({ node, proxmox }) => orUndefined(proxmox.nodeTime(node, { signal: deriveSignal(signal) }))),
   )
-  return Object.fromEntries(places.flatMap(({ node }, i) => (times[i] === undefined ? [] : [[node, times[i]]])))
+  const entries = sources.flatMap(({ node }, i) => (times[i] === undefined ? [] : [[node, times[i]]]))
+  return Object.fromEntries(entries)
 }
 
 /**
@@ -80,19 +93,21 @@ async function readTimes(places: readonly Place[], signal: AbortSignal) {
  * only makes the difference larger.
  */
 export function clockOffsets(rounds: readonly Readonly<Record<string, number>>[]): Record<string, number> {
-  const smallest: Record<string, number> = {}
+  const smallestOffsets: Record<string, number> = {}
   for (const round of rounds) {
-    const sorted = Object.values(round).sort((a, b) => a - b)
-    const middle = sorted[Math.floor((sorted.length - 1) / 2)] ?? 0
+    const sortedTimes = Object.values(round).sort((a, b) => a - b)
+    const median = sortedTimes[Math.floor((sortedTimes.length - 1) / 2)] ?? 0
+
     for (const [node, time] of Object.entries(round)) {
-      const before = smallest[node]
-      if (before === undefined || Math.abs(time - middle) < Math.abs(before)) smallest[node] = time - middle
+      const offset = time - median
+      const earlierOffset = smallestOffsets[node]
+      if (earlierOffset === undefined || Math.abs(offset) < Math.abs(earlierOffset)) smallestOffsets[node] = offset
     }
   }
-  return smallest
+  return smallestOffsets
 }
 
-/** A signal of its own for each request: Node.js warns about a signal with too many listeners. */
-const separate = (signal: AbortSignal) => AbortSignal.any([signal])
+/** Each request gets a signal of its own, because Node.js warns about a signal with too many listeners. */
+const deriveSignal = (signal: AbortSignal) => AbortSignal.any([signal])
 
-const orUndefined = <T>(look: Promise<T>): Promise<T | undefined> => look.catch(() => undefined)
+const orUndefined = <T>(request: Promise<T>): Promise<T | undefined> => request.catch(() => undefined)

@@ -46,8 +46,13 @@ export function mayHaveArrived(error: unknown): boolean {
 /** The command of a job, or of one of its parts, whose node has not been seen back. */
 export function findOpenCommand(results: Results): PowerCommand | undefined {
   for (const [name, stored] of Object.entries(results)) {
+    // A result is named `STEP#ROUND`, after a prefix such as `2/` if it belongs to a part of the job.
     const [, part, round] = /^((?:\d+\/)*)act#(\d*[02468])$/.exec(name) ?? []
-    if (part === undefined || `${part}act#${Number(round) + 1}` in results || `${part}back` in results) continue
+    if (part === undefined) continue
+
+    const wasNotSent = `${part}act#${Number(round) + 1}` in results
+    const isNodeBack = `${part}back` in results
+    if (wasNotSent || isNodeBack) continue
 
     const { result } = stored as { result?: Partial<PowerCommand> }
     if (result?.since !== undefined) return result as PowerCommand
@@ -66,7 +71,7 @@ export function listWorkersForAbsentNode(results: Results): string[] {
   return isWaiting ? ['ha-config', 'node-wake'] : []
 }
 
-/** If the node that has dated the command fails too, the clock of the booted node has to do. */
+/** Compares on the clock of the node that dated the command. If that node does not answer, the booted node's clock is used. */
 export async function hasBootedSince(
   proxmox: ProxmoxPort,
   { node, since }: Pick<PowerCommand, 'node' | 'since'>,
@@ -114,7 +119,7 @@ const presenceTexts = {
   },
 }
 
-/** A line for what a job has left on the cluster. */
+/** Describes the state in which an unfinished job has left the node. */
 export async function describePresence(
   proxmox: ProxmoxPort,
   node: string,

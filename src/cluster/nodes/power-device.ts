@@ -1,3 +1,4 @@
+/** The interface and the errors of devices that switch a node's power, such as a BMC or a smart plug with a webhook. */
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
 
@@ -12,7 +13,7 @@ export interface PowerDevice {
   switchTo(state: 'on' | 'off'): Promise<void>
 }
 
-/** What can be done to a node here, and who powers it on again. */
+/** The faults that a failover drill can cause on a node, and who powers it on again. */
 export interface DrillMeans {
   /** Its power can be cut. */
   power: boolean

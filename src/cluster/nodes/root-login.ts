@@ -1,3 +1,4 @@
+/** Logs in as root@pam, for the calls that Proxmox does not allow to an API token. */
 import { Refused } from '../../core/errors.ts'
 import { fill, type Values } from '../../core/language.ts'
 import type { ProxmoxRootPort, Words } from '../../core/ports.ts'
@@ -34,6 +35,7 @@ export async function logInAsRoot(
   try {
     const result = await client.logIn()
     if (result === 'in') return client
+
     const values = { host: place.host, member: place.host, ...about, place: place.host }
     throw new Refused(result === 'wrong-password' ? 'root-password' : 'root-second-factor', values)
   } catch (error) {

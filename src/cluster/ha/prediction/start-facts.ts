@@ -1,3 +1,4 @@
+/** Reads the storages, replicas, device mappings and bridges that decide on which nodes a guest can start. */
 import { requestEach } from '../../../core/parallel.ts'
 import type { GuestConfig, Proxmox, ResourceMapping, StorageConfig } from '../../../proxmox/port.ts'
 import type { MappedDevice } from '../../guests/config/devices.ts'
@@ -15,13 +16,13 @@ export interface Replica {
 export interface StartFacts {
   storages: StorageConfig[]
   replicas: readonly Replica[] | 'unknown'
-  /** Those that could be read. Proxmox leaves out a mapping that the token may not see, without an error. */
+  /** The resource mappings that could be read. Proxmox leaves out a mapping that the token may not see, without an error. */
   mappings: readonly (ResourceMapping & { type: MappedDevice['mappingType'] })[]
   /** The bridges and SDN networks of each node that answered. */
   bridges: ReadonlyMap<string, readonly string[]>
 }
 
-/** A node that is asked may be the one that has just failed. */
+/** The timeout is short, because a node that is asked may be the one that has just failed. */
 const nodeTimeoutMs = 2000
 
 /** Replication, mappings and bridges are read only if one of the configurations can depend on them. */
@@ -35,8 +36,9 @@ export async function readStartFacts(
     readMappings(proxmox, configs, signal),
     readBridges(proxmox, configs, signal),
   ])
-  const used = new Set(configs.flatMap((config) => parseConfig(config).disks.map(({ storage }) => storage)))
-  const usesZfs = storages.some((section) => supportsReplication(section) && used.has(section.storage))
+
+  const usedStorages = new Set(configs.flatMap((config) => parseConfig(config).disks.map(({ storage }) => storage)))
+  const usesZfs = storages.some((section) => supportsReplication(section) && usedStorages.has(section.storage))
   return { storages, mappings, bridges, replicas: usesZfs ? await readReplicas(proxmox, signal) : [] }
 }
 
@@ -48,11 +50,11 @@ async function readMappings(
   signal: AbortSignal,
 ): Promise<StartFacts['mappings']> {
   const devices = configs.flatMap((config) => parseConfig(config).devices).filter((device) => device.kind === 'mapped')
-  const lists = [...new Set(devices.map(({ mappingType }) => mappingType))].map(async (type) => {
+  const mappingRequests = [...new Set(devices.map(({ mappingType }) => mappingType))].map(async (type) => {
     const mappings = await proxmox.resourceMappings(type, { signal }).catch(() => [])
     return mappings.map((mapping) => ({ ...mapping, type }))
   })
-  return (await Promise.all(lists)).flat()
+  return (await Promise.all(mappingRequests)).flat()
 }
 
 async function readBridges(
@@ -62,6 +64,7 @@ async function readBridges(
 ): Promise<StartFacts['bridges']> {
   const bridges = new Map<string, string[]>()
   if (configs.every((config) => parseConfig(config).nics.length === 0)) return bridges
+
   const { members } = await proxmox.clusterStatus({ signal })
   await requestEach(
     members.filter(({ online }) => online),
@@ -76,11 +79,15 @@ async function readBridges(
 async function readReplicas(proxmox: Proxmox, signal: AbortSignal): Promise<StartFacts['replicas']> {
   const plans = await proxmox.replicationPlans({ signal }).catch(() => undefined)
   if (!plans) return 'unknown'
-  const sources = [...new Set(plans.flatMap(({ source }) => source ?? []))]
-  const lists = sources.map((node) => proxmox.replication(node, { signal, timeoutMs: nodeTimeoutMs }).catch(() => []))
-  const states = new Map((await Promise.all(lists)).flat().map((state) => [state.id, state]))
+
+  const sourceNodes = [...new Set(plans.flatMap(({ source }) => source ?? []))]
+  const stateRequests = sourceNodes.map((node) =>
+    proxmox.replication(node, { signal, timeoutMs: nodeTimeoutMs }).catch(() => []),
+  )
+  const statesById = new Map((await Promise.all(stateRequests)).flat().map((state) => [state.id, state]))
+
   return plans.flatMap(({ id, guest, target, isDisabled, isBeingRemoved }) => {
-    const state = states.get(id)
+    const state = statesById.get(id)
     const hasNeverSynced = state?.lastSyncSeconds === 0
     if (isBeingRemoved || hasNeverSynced) return []
     return [{ vmid: guest, node: target, isStale: isDisabled || (state?.failCount ?? 0) > 0 }]

@@ -7,7 +7,7 @@ import { Refused } from '../../../core/errors.ts'
 import { type Certificate, readCertificate } from '../../../proxmox/http/certificate.ts'
 import { endpointOrigin } from '../../../proxmox/http/endpoints.ts'
 
-/** A host that is in no file, as the people who confirmed its join have seen it. */
+/** A host that quorum.yaml does not list, with the address and certificate that people saw when they confirmed its join. */
 export const NewHost = z.object({
   /** `https://IP:PORT`. A name is resolved only once, so that it cannot lead elsewhere after the check. */
   endpoint: z.string(),
@@ -21,11 +21,11 @@ export type NewHost = z.output<typeof NewHost>
 const connectTimeoutMs = 3000
 
 /** Unspecified, multicast and broadcast addresses. */
-const withoutHost = new BlockList()
-withoutHost.addSubnet('0.0.0.0', 8)
-withoutHost.addSubnet('224.0.0.0', 3)
-withoutHost.addAddress('::', 'ipv6')
-withoutHost.addSubnet('ff00::', 8, 'ipv6')
+const nonHostAddresses = new BlockList()
+nonHostAddresses.addSubnet('0.0.0.0', 8)
+nonHostAddresses.addSubnet('224.0.0.0', 3)
+nonHostAddresses.addAddress('::', 'ipv6')
+nonHostAddresses.addSubnet('ff00::', 8, 'ipv6')
 
 /** Whether it can only be the name of a node: it has no domain and no port. */
 export const isNodeName = (text: string): boolean => /^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/i.test(text)
@@ -56,19 +56,19 @@ export const ipOf = (endpoint: string): string => hostOf(new URL(endpoint))
  */
 export async function resolveAddress(endpoint: string, clusterUrl: string): Promise<string> {
   const address = formatAddress(endpoint)
-  const found = await lookup(hostOf(new URL(endpoint)), { all: true }).catch(() => [])
+  const addresses = await lookup(hostOf(new URL(endpoint)), { all: true }).catch(() => [])
   // Sorted, because the plan must be the same when it is confirmed and approved.
-  const [first] = found.toSorted((a, b) => a.family - b.family || a.address.localeCompare(b.address))
-  if (!first) throw new Refused('join-unknown-name', { address })
-  if (!mayHaveNode(first.address, hostOf(new URL(clusterUrl)))) throw new Refused('join-local-address', { address })
+  const [resolved] = addresses.toSorted((a, b) => a.family - b.family || a.address.localeCompare(b.address))
+  if (!resolved) throw new Refused('join-unknown-name', { address })
+  if (!mayHaveNode(resolved.address, hostOf(new URL(clusterUrl)))) throw new Refused('join-local-address', { address })
 
   const port = endpoint.slice(endpoint.lastIndexOf(':'))
-  return first.family === 6 ? `https://[${first.address}]${port}` : `https://${first.address}${port}`
+  return resolved.family === 6 ? `https://[${resolved.address}]${port}` : `https://${resolved.address}${port}`
 }
 
 /** Loopback and link-local addresses lead to Quorum's own machine and to its cloud provider, unless the cluster is there too. */
 function mayHaveNode(ip: string, clusterHost: string): boolean {
-  if (withoutHost.check(ip, isIP(ip) === 6 ? 'ipv6' : 'ipv4')) return false
+  if (nonHostAddresses.check(ip, isIP(ip) === 6 ? 'ipv6' : 'ipv4')) return false
   if (isLoopback(ip)) return isLoopback(clusterHost)
   return !isLinkLocal(ip) || isLinkLocal(clusterHost)
 }
@@ -97,7 +97,7 @@ export function refuseUnfitCertificate(
     throw new Refused('join-foreign-certificate', { address }, { raw: subject || undefined })
   }
 
-  const digitsOf = (text: string): string => text.replaceAll(':', '').toUpperCase()
-  if (digitsOf(expected) !== digitsOf(fingerprint))
+  const normalizeFingerprint = (text: string): string => text.replaceAll(':', '').toUpperCase()
+  if (normalizeFingerprint(expected) !== normalizeFingerprint(fingerprint))
     throw new Refused('join-other-fingerprint', { address, fingerprint })
 }

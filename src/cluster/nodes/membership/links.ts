@@ -8,7 +8,7 @@ export type LinkName = (typeof linkNames)[number]
 /** Addresses by the name of their link, as the Proxmox API takes them. */
 export type Links = { [name in LinkName]?: string | undefined }
 
-/** The same value for the argument or text of each link. */
+/** Builds an object with an entry for each link, such as its argument or its help text. */
 export function forEachLink<T>(create: (number: number) => T): Record<LinkName, T> {
   return Object.fromEntries(linkNames.map((name, number) => [name, create(number)])) as Record<LinkName, T>
 }

@@ -8,8 +8,8 @@ import type { NewHost } from './join-address.ts'
 const connectTimeoutMs = 3000
 
 /**
- * root@pam for the join of a host that was named in the chat. It has no access to the configuration, so it knows no stored
- * password, whichever name the host reports. A place without `cluster` is the new host.
+ * Gives access as root@pam for the join of a host that was named in the chat. It cannot read the configuration, so it knows no
+ * stored password, whichever name the host reports. A `place` to log in to is the new host if it has no `cluster`.
  * @param known the host's node name once it was checked, and its password if somebody has entered it since this process started
  */
 export function openNewHostAccess(
@@ -20,7 +20,8 @@ export function openNewHostAccess(
   /** The join replaces the confirmed certificate by one of the cluster. */
   async function readMemberFingerprints(name: string): Promise<string[]> {
     const info = await proxmox.joinInfo(undefined, { avoid: [name], timeoutMs: connectTimeoutMs })
-    return info?.members.flatMap((member) => (member.name === name && member.fingerprint) || []) ?? []
+    const namedMembers = info?.members.filter((member) => member.name === name) ?? []
+    return namedMembers.flatMap((member) => member.fingerprint || [])
   }
 
   const { name } = known
@@ -32,18 +33,19 @@ export function openNewHostAccess(
     isPinned: () => proxmox.isPinned(endpoint),
     knows: (place) => password(place) !== undefined,
     password,
-    open(place, entered) {
-      if (!entered) throw new Error(`nobody has entered root's password of ${place.host}`)
-      if (place.cluster !== undefined) return proxmox.openAsRoot(place.host, entered)
+    open(place, enteredPassword) {
+      if (!enteredPassword) throw new Error(`nobody has entered root's password of ${place.host}`)
+      if (place.cluster !== undefined) return proxmox.openAsRoot(place.host, enteredPassword)
+
       return createProxmoxRoot({
         cluster: place.host,
         endpoints: [endpoint],
         tls,
-        auth: { root: { password: entered } },
+        auth: { root: { password: enteredPassword } },
       })
     },
-    async shows(_host, reported) {
-      const certificate = await lookAtCertificate(endpoint, { fingerprints: [reported] }, connectTimeoutMs)
+    async shows(_host, reportedFingerprint) {
+      const certificate = await lookAtCertificate(endpoint, { fingerprints: [reportedFingerprint] }, connectTimeoutMs)
       return certificate.kind === 'trusted'
     },
   }

@@ -14,9 +14,13 @@ export function isInNetwork(address: string, cidr: string): boolean | undefined 
 
 /** `172.16.1.0/24` for `172.16.1.103/24`; undefined for IPv6. */
 export function networkOf(cidr: string): string | undefined {
-  const [address = '', bits = ''] = cidr.split('/')
-  const number = toNumber(address)
-  if (number === undefined || !/^\d+$/.test(bits) || Number(bits) > 32) return undefined
-  const first = number - (number % 2 ** (32 - Number(bits)))
-  return `${[24, 16, 8, 0].map((shift) => Math.floor(first / 2 ** shift) % 256).join('.')}/${bits}`
+  const [address = '', prefixLength = ''] = cidr.split('/')
+  const addressNumber = toNumber(address)
+  const isValidPrefix = /^\d+$/.test(prefixLength) && Number(prefixLength) <= 32
+  if (addressNumber === undefined || !isValidPrefix) return undefined
+
+  const addressCount = 2 ** (32 - Number(prefixLength))
+  const firstAddress = addressNumber - (addressNumber % addressCount)
+  const octets = [24, 16, 8, 0].map((shift) => Math.floor(firstAddress / 2 ** shift) % 256)
+  return `${octets.join('.')}/${prefixLength}`
 }

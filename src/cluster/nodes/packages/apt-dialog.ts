@@ -1,4 +1,4 @@
-/** Reads what apt prints in a terminal. The terminal's task ends with OK whatever happens, so only the output tells. */
+/** Follows apt in a terminal on a node. The terminal's task always ends with OK, so the result is read from apt's output. */
 import { redact } from '../../../core/redact.ts'
 import type { Terminal } from '../../../proxmox/terminal.ts'
 
@@ -33,33 +33,39 @@ const shownLineLength = 200
 
 /**
  * Confirms apt's list of packages unless it removes some, and waits for the end. It answers no other question.
- * @param signal counts only until apt is confirmed
+ * @param signal is ignored once apt has been confirmed
  */
 export async function followApt(terminal: Terminal, signal: AbortSignal): Promise<AptResult> {
-  const endAs = (end: AptResult['end']): AptResult => ({ end, lastLines: lastLinesOf(terminal.output) })
+  const buildResult = (end: AptResult['end']): AptResult => ({ end, lastLines: extractLastLines(terminal.output) })
   let hasConfirmed = false
   let isAsking = false
+
   for (;;) {
     const event = await terminal.waitForOutput(isAsking ? questionAfterMs : stalledAfterMs)
-    if (event === 'timeout') return endAs(isAsking ? 'question' : 'stalled')
+    if (event === 'timeout') return buildResult(isAsking ? 'question' : 'stalled')
+
     const { output } = terminal
     if (cephSuccess.test(output)) {
       await waitForProgramEnd(terminal)
-      return endAs('finished')
+      return buildResult('finished')
     }
+
     const failure = lockError.test(output) ? 'locked' : 'failed'
-    if (cephFailure.test(output)) return endAs(failure)
-    // What precedes the installation of Ceph is about the refresh.
-    const hasError = errorLine.test(output.split(/^start installation$/m).at(-1)!)
-    if (upgradeEnd.test(output)) return endAs(hasError ? failure : 'finished')
-    if (event === 'closed') return endAs(hasError ? failure : 'disconnected')
+    if (cephFailure.test(output)) return buildResult(failure)
+
+    // Errors before this line of `pveceph install` come from its refresh of the package lists, and do not count.
+    const installOutput = output.split(/^start installation$/m).at(-1)!
+    const hasError = errorLine.test(installOutput)
+    if (upgradeEnd.test(output)) return buildResult(hasError ? failure : 'finished')
+    if (event === 'closed') return buildResult(hasError ? failure : 'disconnected')
 
     isAsking = questionPrompt.test(output)
     if (hasConfirmed || !confirmationPrompt.test(output)) continue
     if (removalSummary.test(output)) {
       terminal.typeLine('n')
-      return endAs('removal')
+      return buildResult('removal')
     }
+
     signal.throwIfAborted()
     terminal.typeLine('y')
     hasConfirmed = true
@@ -84,9 +90,10 @@ async function waitForProgramEnd(terminal: Terminal): Promise<void> {
 
 /** The process that holds the lock of dpkg according to apt's complaints, such as `apt-get, PID 1452`. */
 export function findLockHolder(lines: readonly string[]): string | undefined {
-  const line = lines.find((one) => lockError.test(one))
-  if (line === undefined) return undefined
-  const [, pid, name = 'apt'] = /held by process (\d+)(?: \(([\w.-]+)\))?/.exec(line) ?? []
+  const lockLine = lines.find((line) => lockError.test(line))
+  if (lockLine === undefined) return undefined
+
+  const [, pid, name = 'apt'] = /held by process (\d+)(?: \(([\w.-]+)\))?/.exec(lockLine) ?? []
   return pid === undefined ? name : `${name}, PID ${pid}`
 }
 
@@ -99,17 +106,19 @@ export async function auditPackages(terminal: Terminal): Promise<string[] | unde
   while (terminal.output.trim() === '') {
     if ((await terminal.waitForOutput(auditWithinMs)) !== 'output') return undefined
   }
+
   terminal.clear()
   terminal.typeLine('echo AUDIT; LC_ALL=C apt-get -qq check && dpkg --audit; echo DONE')
+
   while ((await terminal.waitForOutput(auditWithinMs)) === 'output') {
     const report = /AUDIT\n(.*)^DONE\n/ms.exec(terminal.output)?.[1]
-    if (report !== undefined) return lastLinesOf(report).filter((line) => !/^[WN]: /.test(line))
+    if (report !== undefined) return extractLastLines(report).filter((line) => !/^[WN]: /.test(line))
   }
   return undefined
 }
 
-/** Without what `pveupgrade` prints after apt, which claims success in any case. */
-function lastLinesOf(output: string): string[] {
+/** Leaves out what `pveupgrade` prints after apt, because it claims success in any case. */
+function extractLastLines(output: string): string[] {
   const [aptOutput = ''] = output.split(/^(?:Your System is up-to-date|starting shell)/m)
   const lines = aptOutput.split('\n').filter((line) => line.trim() !== '')
   return lines.slice(-shownLineCount).map((line) => redact(line).slice(0, shownLineLength))

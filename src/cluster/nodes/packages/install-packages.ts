@@ -19,7 +19,7 @@ export interface Installation {
   /** Counts the installations of one job, from 1. */
   round: number
   program: TerminalProgram
-  /** The same for a person to paste. */
+  /** The shell lines that do the same as `program`, for a person to paste. */
   lines: string[]
   /** The chat command that continues after a failure. */
   retryLine: string
@@ -31,11 +31,11 @@ export interface Installation {
 
 const checkEveryMs = 3000
 const installsWithinMs = 3600_000
-/** Other jobs wait meanwhile, and an apt that stands at a question never ends. */
+/** The wait is limited, because other jobs wait meanwhile and an apt that has asked a question never ends. */
 const ownAptEndsWithinMs = 15 * 60_000
 const otherAptEndsWithinMs = 30_000
 /** The API restarts after an installation. */
-const showsWithinMs = 60_000
+const resultShowsWithinMs = 60_000
 
 /**
  * Shows the lines to paste, and returns when the cluster shows the result.
@@ -56,6 +56,8 @@ export async function installByPaste(context: InstallContext, installation: Inst
  */
 export async function installAsRoot(context: InstallContext, installation: Installation): Promise<void> {
   const { node, program, round, isDone, hasEndedWell = isDone } = installation
+
+  // The step stores its results by round: `-round` notes the first visit, `2 * round` is the call, and the one before is the whole.
   async function install(): Promise<void> {
     // Only a job that comes here again after a crash can meet its own apt, which is probably still at work.
     let aptEndsWithinMs = ownAptEndsWithinMs
@@ -71,8 +73,9 @@ export async function installAsRoot(context: InstallContext, installation: Insta
       { call: `POST /nodes/${node}/termproxy`, id: program.command, isDone, send },
       2 * round,
     )
-    await requireDone(context, { ...installation, isDone: hasEndedWell }, showsWithinMs)
+    await requireDone(context, { ...installation, isDone: hasEndedWell }, resultShowsWithinMs)
   }
+
   await context.step('install', install, 2 * round - 1)
 }
 
@@ -105,6 +108,7 @@ async function showRunningApt(
   const holder = findLockHolder(report ?? [])
   let text = holder === undefined ? texts.ended : texts.running
   if (report === undefined) text = texts.unknown
+
   await shows([{ name: fill(texts.name, { node }), value: fill(text, { holder }) }])
 }
 
@@ -160,7 +164,8 @@ async function inTerminal<T>(
 
 async function requireDone({ until }: InstallContext, installation: Installation, withinMs: number): Promise<void> {
   const { node, isDone, retryLine } = installation
-  async function look(): Promise<true | undefined> {
+
+  async function checkDone(): Promise<true | undefined> {
     try {
       return (await isDone()) || undefined
     } catch (error) {
@@ -169,6 +174,7 @@ async function requireDone({ until }: InstallContext, installation: Installation
       return undefined
     }
   }
-  if (!(await until(look, { everyMs: checkEveryMs, withinMs })))
+
+  if (!(await until(checkDone, { everyMs: checkEveryMs, withinMs })))
     throw new Refused('packages-not-installed', { node, retryLine })
 }

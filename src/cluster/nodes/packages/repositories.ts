@@ -104,10 +104,10 @@ export async function requireRepositories(
     else faults.push({ node, reason, next })
   }
 
-  const [first, ...others] = faults
-  if (!first) return warnings
-  const reasons = [first.reason, ...others.map(({ reason, next }) => `${reason} \`${next}\``)]
-  throw new Refused('update-repositories', { ...first, reason: reasons.join('\n') })
+  const [firstFault, ...otherFaults] = faults
+  if (!firstFault) return warnings
+  const reasons = [firstFault.reason, ...otherFaults.map(({ reason, next }) => `${reason} \`${next}\``)]
+  throw new Refused('update-repositories', { ...firstFault, reason: reasons.join('\n') })
 }
 
 /**
