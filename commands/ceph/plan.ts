@@ -20,6 +20,7 @@ import { fill } from '../../src/core/language.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 
+/** Says whether Ceph suits the nodes, and what a setup would give. It changes nothing. */
 export default defineCommand({
   aliases: { es: ['planificar'] },
   role: 'viewer',
@@ -80,6 +81,7 @@ export default defineCommand({
     const texts = services.words[asker.language].cephSetup
     const request = readLayoutArgs(args)
     const columns = [say('node'), say('disk'), say('type'), say('state')]
+
     const { members } = await proxmox.clusterStatus({ signal })
     const offlineNodes = members.filter(({ online }) => !online).map(({ name }) => name)
     if (request.nodes.length === 0 && offlineNodes.length > 0) {
@@ -104,19 +106,17 @@ export default defineCommand({
     const disks = chooseDisks(survey, { ...request, mayWipe: request.disks.length > 0 })
     const osds = osdsAfter(survey, disks)
     const shortages = findShortages(survey, osds, texts)
+
     const { choice, arrays } = recommend(survey, shortages)
     const values = { arrays: arrays.join(', '), count: disks.length }
     const title = fill(texts.recommendations[choice].title, values)
     const sentences = [...shortages, texts.recommendations[choice].why]
+
     const isPossible = usableBytes(osds) > 0
     const rows = survey.disks.map((disk) => {
       const state = texts.diskStates[disk.state]
-      return [
-        disk.node,
-        describeDisk(disk),
-        disk.type,
-        isPossible && disks.includes(disk) ? say('chosen', { state }) : state,
-      ]
+      const becomesOsd = isPossible && disks.includes(disk)
+      return [disk.node, describeDisk(disk), disk.type, becomesOsd ? say('chosen', { state }) : state]
     })
     const table = { columns, rows }
     if (!isPossible) return answer({ title, text: sentences.join('\n'), table })
@@ -125,6 +125,7 @@ export default defineCommand({
     const needsWipe = disks.some(({ hasData }) => hasData)
     if (choice === 'ceph' && arrays.length > 0) sentences.push(say('hasArray', values))
     if (needsWipe) sentences.push(say('hasData'))
+
     const isReady = disks.length > 0 && shortages.length === 0 && !needsWipe
     return answer({
       title,

@@ -13,7 +13,7 @@ import { commandButton, type Field, optionalField } from '../../src/core/message
 import { reads } from '../../src/core/needs.ts'
 import type { CephOsd } from '../../src/proxmox/replies/ceph.ts'
 
-/** Ceph on one card. The number of requests does not depend on the number of OSDs. */
+/** Shows the state of Ceph in one message. The number of requests does not depend on the number of OSDs. */
 export default defineCommand({
   aliases: { es: ['estado'] },
   role: 'viewer',
@@ -76,6 +76,7 @@ export default defineCommand({
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const texts = statusTexts[asker.language]
     const { unknown } = services.words[asker.language].say
+
     const reading = await readCeph(proxmox, { signal })
     if (reading.state === 'absent') {
       return answer({
@@ -84,6 +85,7 @@ export default defineCommand({
         actions: [commandButton('ceph plan', say('planButton'))],
       })
     }
+
     const problems = listProblems(reading, asker.language)
     const state = stateOfProblems(problems)
     const title = say('title', { cluster, health: texts.health[state] })
@@ -99,7 +101,8 @@ export default defineCommand({
 
     const { status } = reading
     const { osds, onlineNodes, storages } = await readDetails(proxmox, status, { signal })
-    const usageField = (name: string, usedBytes: number, totalBytes: number): Field => {
+
+    const describeUsage = (name: string, usedBytes: number, totalBytes: number): Field => {
       if (totalBytes === 0) return { name, value: unknown }
       const percent = percentOf(usedBytes, totalBytes)
       return {
@@ -108,42 +111,43 @@ export default defineCommand({
         percent,
       }
     }
+
     const nameOsd = ({ id, node = unknown }: CephOsd): string => `osd.${id} (${node})`
-    const down = osds.filter(({ isUp }) => !isUp)
-    const downLines = [joinNames(down.map(nameOsd))]
-    const replaceable = down.find(({ node }) => onlineNodes.some((name) => name === node))
+    const downOsds = osds.filter(({ isUp }) => !isUp)
+    const downLines = [joinNames(downOsds.map(nameOsd))]
+    const replaceable = downOsds.find(({ node }) => onlineNodes.some((name) => name === node))
     // While data is unavailable, a disk that is down may hold its last copy.
     if (replaceable && state !== 'failed') downLines.push(say('replace', { id: replaceable.id }))
-    const slow = joinNames(findSlowOsds(osds).map((osd) => `${nameOsd(osd)} ${osd.latencyMs} ms`))
-    const lacksCopies = ['degraded', 'unavailable'].includes(judgeRedundancy(status))
-    const counts = [
-      fill(texts.osdsUp, { up: status.upOsdCount, count: status.osdCount }),
-      say('monitors', {
-        up: status.monitors.filter(({ isInQuorum }) => isInQuorum).length,
-        count: status.monitors.length,
-      }),
-    ]
+
+    const outOsdNames = joinNames(osds.filter(({ isUp, isIn }) => isUp && !isIn).map(nameOsd))
+    const slowOsdNames = joinNames(findSlowOsds(osds).map((osd) => `${nameOsd(osd)} ${osd.latencyMs} ms`))
+
+    const osdSummary = fill(texts.osdsUp, { up: status.upOsdCount, count: status.osdCount })
+    const monitorsInQuorum = status.monitors.filter(({ isInQuorum }) => isInQuorum)
+    const monitorSummary = say('monitors', { up: monitorsInQuorum.length, count: status.monitors.length })
     const areAllOsdsUp = status.upOsdCount === status.osdCount
     const areAllUp = areAllOsdsUp && status.monitors.every(({ isInQuorum }) => isInQuorum)
+
+    const lacksCopies = ['degraded', 'unavailable'].includes(judgeRedundancy(status))
     const storageFields = storages.map(({ storage, usedBytes, totalBytes, forecast }): Field => {
       const name = say('storage', { storage })
       if (lacksCopies) return { name, value: say('sizeUnknown'), tone: 'unknown' }
-      const field = usageField(name, usedBytes, totalBytes)
+      const field = describeUsage(name, usedBytes, totalBytes)
       return { ...field, value: `${field.value}; ${describeForecast(forecast, asker)}` }
     })
 
     return answer({
-      title: areAllOsdsUp ? title : `${title}, ${counts[0]}`,
+      title: areAllOsdsUp ? title : `${title}, ${osdSummary}`,
       state,
       text: status.poolCount === 0 ? say('noPool') : describeRedundancy(status, asker.language),
       fields: [
         ...problemFields,
         ...optionalField(say('down'), downLines.join('\n')),
-        ...optionalField(say('out'), joinNames(osds.filter(({ isUp, isIn }) => isUp && !isIn).map(nameOsd))),
-        ...optionalField(say('slow'), slow && say('slowAdvice', { osds: slow })),
-        { name: say('services'), value: counts.join(' · '), tone: areAllUp ? 'good' : 'warning' },
+        ...optionalField(say('out'), outOsdNames),
+        ...optionalField(say('slow'), slowOsdNames && say('slowAdvice', { osds: slowOsdNames })),
+        { name: say('services'), value: [osdSummary, monitorSummary].join(' · '), tone: areAllUp ? 'good' : 'warning' },
         ...storageFields,
-        asDetail(usageField(say('raw'), status.rawUsedBytes, status.rawTotalBytes)),
+        asDetail(describeUsage(say('raw'), status.rawUsedBytes, status.rawTotalBytes)),
       ],
     })
   },

@@ -15,6 +15,7 @@ import {
 import { type ChosenDisk, describeDisk } from '../../src/cluster/ceph/setup/disks.ts'
 import { createOsdNeed } from '../../src/cluster/ceph/setup/osds.ts'
 import { formatSize } from '../../src/core/args.ts'
+import type { Field } from '../../src/core/message.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Replaces the disk of an OSD, and ends when all data has all its copies again. */
@@ -85,17 +86,16 @@ export default defineWorker({
   async run(context) {
     const { payload, step, say, says, shows } = context
     const { osdId, node, method, oldDisk, newDisk } = payload
-    const takeOut =
-      oldDisk === 'not-detected'
-        ? []
-        : [{ name: say('oldDisk'), value: say('takeOut', { disk: describeDisk(oldDisk) }) }]
+    const oldDiskFields: Field[] = []
+    if (oldDisk !== 'not-detected')
+      oldDiskFields.push({ name: say('oldDisk'), value: say('takeOut', { disk: describeDisk(oldDisk) }) })
 
     if (method === 'add-first') await addNewDisk('addFirst')
     await markOut(context)
     if (method !== 'fewer-copies') await step('drain', () => waitUntilDrained(context))
     await step('stop', () => stopOsd(context))
     await destroyOsd(context)
-    await shows(takeOut)
+    await shows(oldDiskFields)
     if (method !== 'add-first') await addNewDisk('osd')
     await step('recover', () => waitUntilWhole(context))
     return { values: { osdId, node } }
@@ -109,7 +109,8 @@ export default defineWorker({
     async function askForDisk(): Promise<ChosenDisk> {
       let text = say('swapHow', { size: formatSize(payload.minSizeBytes) })
       if (payload.deviceClass) text += ` ${say('swapClass', { deviceClass: payload.deviceClass.name })}`
-      await says('swap', { title: say('swap', { osdId, node }), state: 'waiting', text, fields: takeOut })
+      await says('swap', { title: say('swap', { osdId, node }), state: 'waiting', text, fields: oldDiskFields })
+
       const disk = await waitForNewDisk(context)
       await says('swap', { title: say('found', { node, disk: describeDisk(disk) }), state: 'ok' })
       return disk
@@ -123,10 +124,12 @@ export default defineWorker({
   async leftovers({ payload: { node, osdId }, proxmox, job, results, say, words }) {
     const facts = await readOsdFacts(proxmox, node)
     if (!facts) return [words.errors['ceph-not-answering'].says]
+
     const redundancy = describeRedundancy(facts.status, job.language)
     const osd = facts.osds.find(({ id }) => id === osdId)
     // Ceph gives the id of a destroyed OSD to the next new one.
     if (!osd || 'destroy' in results) return [say('destroyed', { osdId }), redundancy]
+
     const kept = say('kept', { osdId, up: osd.isUp ? 'up' : 'down', in: osd.isIn ? 'in' : 'out' })
     return 'addFirst' in results ? [kept, say('added'), redundancy] : [kept, redundancy]
   },

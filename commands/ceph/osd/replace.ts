@@ -9,6 +9,7 @@ import { defineCommand, run } from '../../../src/core/command.ts'
 import { reads } from '../../../src/core/needs.ts'
 import cephOsdReplace from '../../../workers/ceph/ceph-osd-replace.ts'
 
+/** Replaces the disk of an OSD, in the order that keeps the data safest. */
 export default defineCommand({
   aliases: { es: ['reemplazar'] },
   role: 'admin',
@@ -101,20 +102,18 @@ export default defineCommand({
     if (deviceClass) warnings.push(say('keepsClass', { deviceClass: deviceClass.name }))
     if (customBucket) warnings.push(say('customBucket', { osdId, bucket: customBucket.name }))
     if (!hasRoot) warnings.push(services.words[asker.language].cephSetup.byPaste)
+
+    const oldDiskText = oldDisk === 'not-detected' ? say('notDetected') : describeDisk(oldDisk)
+    const newDiskText =
+      newDisk === 'to-be-inserted' ? say('toBeInserted', { size: formatSize(minSizeBytes) }) : describeDisk(newDisk)
     const clicks = [say('clickRemove', { node, osdId }), say('clickCreate', { node })]
     return run(cephOsdReplace.job({ ...replacement, hasRoot }), {
       title: say('title', { osdId, node }),
       running: say('running', { osdId, node }),
       node,
       shows: [
-        { name: say('oldDisk'), value: oldDisk === 'not-detected' ? say('notDetected') : describeDisk(oldDisk) },
-        {
-          name: say('newDisk'),
-          value:
-            newDisk === 'to-be-inserted'
-              ? say('toBeInserted', { size: formatSize(minSizeBytes) })
-              : describeDisk(newDisk),
-        },
+        { name: say('oldDisk'), value: oldDiskText },
+        { name: say('newDisk'), value: newDiskText },
       ],
       warnings,
       explain: { shell: shellLines(replacement), clicks: method === 'add-first' ? clicks.toReversed() : clicks },

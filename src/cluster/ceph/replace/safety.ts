@@ -33,7 +33,7 @@ export interface OsdFacts extends CephLayout {
   status: CephStatus
 }
 
-/** Undefined while the monitors or the manager do not answer. */
+/** Reads the status and the layout of Ceph. There are no facts while the monitors or the manager do not answer. */
 export async function readOsdFacts(
   proxmox: Proxmox,
   node: string,
@@ -48,9 +48,9 @@ export async function readOsdFacts(
 
 /** The pools that can have data on the OSD. @throws Refused `ceph-layout-unknown` */
 export function requirePoolsOn(facts: OsdFacts, osd: CephOsd, language: Language): Placement[] {
-  const found = findUnlocatedOsd(facts) ?? findAffectedPools(facts, facts.status, [osd])
-  if (!('reason' in found)) return found
-  const reason = fill(lossTexts[language][found.reason], { ...found.values, target: `osd.${osd.id}` })
+  const affected = findUnlocatedOsd(facts) ?? findAffectedPools(facts, facts.status, [osd])
+  if (!('reason' in affected)) return affected
+  const reason = fill(lossTexts[language][affected.reason], { ...affected.values, target: `osd.${osd.id}` })
   throw new Refused('ceph-layout-unknown', { reason })
 }
 
@@ -58,8 +58,8 @@ const findReceivers = ({ osds }: Placement, osdId: number): PlacedOsd[] =>
   osds.filter((osd) => osd.id !== osdId && acceptsData(osd))
 
 const hasFailureElsewhere = ({ osds }: OsdFacts, osdId: number): boolean => {
-  const own = osds.find(({ id }) => id === osdId)
-  return osds.some(({ node, isUp, isIn }) => node !== own?.node && isIn && !isUp)
+  const replacedOsd = osds.find(({ id }) => id === osdId)
+  return osds.some(({ node, isUp, isIn }) => node !== replacedOsd?.node && isIn && !isUp)
 }
 
 export const isTooFullToRecover = (status: CephStatus): boolean =>
@@ -87,20 +87,20 @@ export function hasOtherCopies(facts: OsdFacts, osd: CephOsd): boolean {
 
   const isSettled =
     areAllPgs(status, 'active') && !hasPgState(status, ...incompleteStates) && !isTooFullToRecover(status)
+  if (!isSettled || hasFailureElsewhere(facts, osd.id)) return false
+
   const staysActive = (placement: Placement): boolean =>
     countFailureDomains(findReceivers(placement, osd.id)) >= placement.pool.minSize
-  return (
-    isSettled && !hasFailureElsewhere(facts, osd.id) && !placements.some(isFragile) && placements.every(staysActive)
-  )
+  return !placements.some(isFragile) && placements.every(staysActive)
 }
 
 /** The raw space that all pools take on the OSDs of this one, if no copy is missing. A pool spreads by the size of its OSDs. */
 function estimateRawBytesOn(facts: OsdFacts, { osds }: Placement): number {
   const ids = new Set(osds.map(({ id }) => id))
   const shares = facts.pools.map((pool) => {
-    const used = placePool(facts, pool)?.osds ?? []
-    const sharedBytes = sum(used.filter(({ id }) => ids.has(id)).map(sizeOf))
-    return (pool.rawUsedBytes * sharedBytes) / Math.max(1, sum(used.map(sizeOf)))
+    const poolOsds = placePool(facts, pool)?.osds ?? []
+    const sharedBytes = sum(poolOsds.filter(({ id }) => ids.has(id)).map(sizeOf))
+    return (pool.rawUsedBytes * sharedBytes) / Math.max(1, sum(poolOsds.map(sizeOf)))
   })
   return sum(shares) / (1 - facts.status.degradedRatio)
 }
@@ -130,7 +130,9 @@ export function chooseMethod(
   if (hasRoom) return 'move-first'
 
   // Ceph starts to move a pool that has enough failure domains left, and would fill their OSDs.
-  const wouldOverfill = crowded.some((one) => countFailureDomains(findReceivers(one, osd.id)) >= one.pool.size)
+  const wouldOverfill = crowded.some(
+    (placement) => countFailureDomains(findReceivers(placement, osd.id)) >= placement.pool.size,
+  )
   if (wouldOverfill || isTooFullToRecover(status)) throw new Refused('ceph-no-room', values)
 
   const fragile = placements.find(isFragile)?.pool

@@ -21,7 +21,7 @@ const weekMs = 7 * 24 * 3600_000
 /** A copy that is missing for longer becomes an incident, even though this job has caused it. */
 const degradedForMs = 3600_000
 
-const valuesOf = ({ osdId, node }: Replacement): { osd: string; node: string } => ({ osd: `osd.${osdId}`, node })
+const nameOsdAndNode = ({ osdId, node }: Replacement): { osd: string; node: string } => ({ osd: `osd.${osdId}`, node })
 
 /** Proxmox refuses to destroy an OSD in a custom bucket, so that takes Ceph's own commands. */
 export function destroyOsdLine({ osdId, customBucket }: Replacement): string {
@@ -33,7 +33,7 @@ export function destroyOsdLine({ osdId, customBucket }: Replacement): string {
 export const placeOsdLine = (osd: string, sizeBytes: number, { type, name }: CephOsd['bucket']): string =>
   shellLine`ceph osd crush set ${osd} ${(sizeBytes / 1024 ** 4).toFixed(5)} ${`${type}=${name}`}`
 
-/** Undefined once it is destroyed, also if a new OSD on another node has taken its id. */
+/** Finds nothing once the OSD is destroyed, even if a new OSD on another node has taken its id. */
 async function readOsd(proxmox: Proxmox, { node, osdId }: Replacement): Promise<LocatedOsd | undefined> {
   const osd = (await proxmox.cephOsds(node)).find(({ id }) => id === osdId)
   const isElsewhere = osd?.node !== undefined && osd.node !== node
@@ -61,21 +61,23 @@ export async function waitUntilDrained(context: Context): Promise<void> {
     await showRedundancy(context, status)
 
     const osd = await readOsd(proxmox, payload)
-    if (!osd || osd.isIn) throw new Refused('ceph-osd-changed', valuesOf(payload))
+    if (!osd || osd.isIn) throw new Refused('ceph-osd-changed', nameOsdAndNode(payload))
     if (await isDrained(proxmox, status, osd)) return true
+
     const isStuck = status.recoveryObjectsPerSecond === 0 && hasPgState(status, 'backfill_toofull', 'recovery_toofull')
-    if (isStuck) throw new Refused('ceph-no-room', valuesOf(payload))
+    if (isStuck) throw new Refused('ceph-no-room', nameOsdAndNode(payload))
     return false
   })
-  if (!isDone) throw new Refused('ceph-recovery-unfinished', valuesOf(payload))
+  if (!isDone) throw new Refused('ceph-recovery-unfinished', nameOsdAndNode(payload))
 }
 
 type Removal = 'safe' | 'unsafe' | 'gone'
 
-/** Undefined while Ceph does not answer, which says nothing about the copies. */
+/** Gives no verdict while Ceph does not answer, because that says nothing about the copies. */
 async function judgeRemoval({ proxmox, payload: { node, osdId, method } }: Context): Promise<Removal | undefined> {
   const facts = await readOsdFacts(proxmox, node)
   if (!facts) return undefined
+
   const osd = facts.osds.find(({ id }) => id === osdId)
   if (!osd || (osd.node ?? node) !== node) return 'gone'
   if (osd.isIn) return 'unsafe'
@@ -97,7 +99,7 @@ async function waitForVerdict(context: Context): Promise<Removal> {
 /** It waits a little, because placement groups peer for some seconds after each change. */
 async function requireRemovable(context: Context): Promise<void> {
   if (await waitFor(context, startsWithinMs, async () => (await judgeRemoval(context)) === 'safe')) return
-  if ((await waitForVerdict(context)) !== 'safe') throw new Refused('ceph-last-copy', valuesOf(context.payload))
+  if ((await waitForVerdict(context)) !== 'safe') throw new Refused('ceph-last-copy', nameOsdAndNode(context.payload))
 }
 
 /** Even if one pool has nowhere to go, Ceph moves those whose rules allow other OSDs. */
@@ -113,14 +115,16 @@ async function waitForOtherPools(context: Context): Promise<void> {
 /** The service of a dead disk is stopped too, so that it cannot start again while it is destroyed. */
 export async function stopOsd(context: Context): Promise<void> {
   const { proxmox, payload, effect, follow, expectChanges } = context
-  const { node, osd } = valuesOf(payload)
+  const { node, osd } = nameOsdAndNode(payload)
   if (payload.method === 'fewer-copies') await waitForOtherPools(context)
   await requireRemovable(context)
+
   await expectChanges([{ kinds: ['ceph.degraded', 'ceph.unhealthy'] }, { kinds: ['ceph.osd-down'], nodes: [node] }], {
     forMs: degradedForMs,
   })
   const send = (): Promise<string> => proxmox.stopCephService(node, osd)
   await follow('stop', await effect('stop', { node, types: ['srvstop'], id: osd, send }))
+
   const isDown = await waitFor(context, startsWithinMs, async () => (await readOsd(proxmox, payload))?.isUp === false)
   if (!isDown) throw new Refused('ceph-no-result', { node, action: `pveceph stop --service ${osd}` })
   await requireRemovable(context)
@@ -131,7 +135,7 @@ export function destroyOsd(context: Context): Promise<void> {
   const { node, osdId } = payload
   const isGone = async (): Promise<boolean> => (await readOsd(proxmox, payload)) === undefined
   async function check(): Promise<void> {
-    if ((await waitForVerdict(context)) === 'unsafe') throw new Refused('ceph-last-copy', valuesOf(payload))
+    if ((await waitForVerdict(context)) === 'unsafe') throw new Refused('ceph-last-copy', nameOsdAndNode(payload))
   }
 
   const task: PastedTask<'destroy'> = {
@@ -164,9 +168,9 @@ export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: C
   if (!customBucket) return
 
   async function readNewId(): Promise<number> {
-    const found = await waitFor(context, startsWithinMs, () => rereadDisk(proxmox, disk))
-    if (!found) throw new Refused('ceph-not-answering')
-    const [id] = found.osdIds
+    const currentDisk = await waitFor(context, startsWithinMs, () => rereadDisk(proxmox, disk))
+    if (!currentDisk) throw new Refused('ceph-not-answering')
+    const [id] = currentDisk.osdIds
     if (id === undefined) throw new Refused('ceph-disk-changed', { node, disk: describeDisk(disk) })
     return id
   }
@@ -192,14 +196,15 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
   // A reboot can rename the disks, so the serial number decides where there is one.
   const isKnown = (disk: ChosenDisk): boolean =>
     knownDisks.some((known) => isSameDisk(known, disk) || (hasUniqueSerial(disk) && known.serial === disk.serial))
-  const found = await waitFor(context, weekMs, async () => {
+
+  const newDisk = await waitFor(context, weekMs, async () => {
     const status = await readStatus(context.proxmox, node)
     if (status) await showRedundancy(context, status)
     const disks = await readDisks(context.proxmox, node)
     return disks.find((disk) => isSuitedSpare(disk, context.payload) && !isKnown(disk))
   })
-  if (!found) throw new Refused('ceph-no-new-disk', valuesOf(context.payload))
-  return ChosenDisk.parse(found)
+  if (!newDisk) throw new Refused('ceph-no-new-disk', nameOsdAndNode(context.payload))
+  return ChosenDisk.parse(newDisk)
 }
 
 export async function waitUntilWhole(context: Context): Promise<void> {
@@ -209,20 +214,21 @@ export async function waitUntilWhole(context: Context): Promise<void> {
     await showRedundancy(context, status)
     return judgeRedundancy(status) === 'whole' && areAllPgs(status, 'clean')
   })
-  if (!isWhole) throw new Refused('ceph-recovery-unfinished', valuesOf(context.payload))
+  if (!isWhole) throw new Refused('ceph-recovery-unfinished', nameOsdAndNode(context.payload))
 }
 
 /** Undoes `stopOsd` and `markOut`, as the second round of their steps. */
 export async function restoreOsd(context: Context): Promise<void> {
   const { proxmox, payload, change, effect, follow } = context
   const { node, osdId } = payload
-  const found = await waitFor(context, startsWithinMs, async () => ({ osd: await readOsd(proxmox, payload) }))
-  if (!found) throw new Refused('ceph-not-answering')
-  if (!found.osd || found.osd.isIn) return
+  const reading = await waitFor(context, startsWithinMs, async () => ({ osd: await readOsd(proxmox, payload) }))
+  if (!reading) throw new Refused('ceph-not-answering')
+  if (!reading.osd || reading.osd.isIn) return
 
   // Ceph lists a stopped OSD as up for some seconds, and starting one that runs does no harm.
   const send = (): Promise<string> => proxmox.startCephService(node, `osd.${osdId}`)
   await follow('stop', await effect('stop', { node, types: ['srvstart'], id: `osd.${osdId}`, send }, 2))
+
   const markIn = {
     call: `POST /nodes/${node}/ceph/osd/${osdId}/in`,
     isDone: async (): Promise<boolean> => (await readOsd(proxmox, payload))?.isIn === true,

@@ -19,12 +19,13 @@ interface CephDetails {
 }
 
 /** Each forecast is a request, so only the fullest storages get one. */
-const mostStorages = 4
+const maxStorageCount = 4
 
-/** What the status of Ceph does not say. */
+/** Reads the OSDs and the usage of the storages, which the status of Ceph does not include. */
 export async function readDetails(proxmox: Proxmox, status: CephStatus, options: CallOptions): Promise<CephDetails> {
   const [{ members }, resources] = await Promise.all([proxmox.clusterStatus(options), proxmox.resources(options)])
   const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+
   const rows = resources.storages.filter(({ node }) => onlineNodes.includes(node))
   const [osds, storages] = await Promise.all([
     status.hasActiveManager ? proxmox.cephOsds(chooseCephNode(status, members), options).catch(() => []) : [],
@@ -43,7 +44,8 @@ export async function readStorageUsage(
     .filter(isOnOwnCeph)
     .flatMap(({ storage }) => rows.find((row) => row.storage === storage && row.status === 'available') ?? [])
     .sort((a, b) => (b.used ?? 0) - (a.used ?? 0))
-    .slice(0, mostStorages)
+    .slice(0, maxStorageCount)
+
   return Promise.all(
     fullest.map(async ({ storage, node, used = 0, total = 0 }) => ({
       storage,
@@ -57,10 +59,11 @@ export async function readStorageUsage(
 /** A busy hard disk needs tens of milliseconds to commit a write, a flash disk a few. */
 const slowMs = { hdd: 250, flash: 100 }
 
-/** The slowest first. */
+function isSlow({ isUp, deviceClass, latencyMs }: CephOsd): boolean {
+  const limitMs = deviceClass === 'hdd' ? slowMs.hdd : slowMs.flash
+  return isUp && latencyMs >= limitMs
+}
+
+/** The slowest comes first. */
 export const findSlowOsds = (osds: readonly CephOsd[]): CephOsd[] =>
-  osds
-    .filter(
-      ({ isUp, deviceClass, latencyMs }) => isUp && latencyMs >= (deviceClass === 'hdd' ? slowMs.hdd : slowMs.flash),
-    )
-    .sort((a, b) => b.latencyMs - a.latencyMs)
+  osds.filter(isSlow).sort((a, b) => b.latencyMs - a.latencyMs)
