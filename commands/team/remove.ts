@@ -88,7 +88,8 @@ export default defineCommand({
     }
     if (!team.hasAdminBesides(person)) throw new Refused('last-admin', { name })
 
-    const [roleBefore, fileRole] = [highestRole(grants), highestRole(fileGrants)]
+    const roleBefore = highestRole(grants)
+    const fileRole = highestRole(fileGrants)
     const shows: Field[] = [{ name: say('accounts'), value: person.ids.join(', ') }]
     if (roleBefore) shows.push({ name: say('roleBefore'), value: roleBefore })
     const readRotation = (): readonly string[] => team.oncall.rotation?.everyone ?? []

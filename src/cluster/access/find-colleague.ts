@@ -11,10 +11,10 @@ export interface ChatAccount {
   names: string[]
 }
 
-/** Whom a typed word means. */
+/** The account and the person that a typed word refers to. */
 export interface Colleague {
   account: Identity
-  /** Absent: neither quorum.yaml nor the chat has given this account a name. */
+  /** There is no person if neither quorum.yaml nor the chat has given this account a name. */
   person: Person | undefined
   /** The name that a mention carried. */
   label?: string | undefined
@@ -42,16 +42,17 @@ export async function findColleague(typed: string, channel: Target, directory: D
   const name = typed.replace(/^@/, '')
   const platform = channel.split(':')[0]!
   const person =
-    access.people.find((one) => one.name === name) ?? access.people.find((one) => isSameName(one.name, name))
-  const named = person && { account: person.ids[0]!, person }
+    access.people.find((member) => member.name === name) ??
+    access.people.find((member) => isSameName(member.name, name))
+  const teamMatch = person && { account: person.ids[0]!, person }
   // A Slack app that does not escape commands sends a mention as `@ana`, who need not be the ana of quorum.yaml.
   const isMention = typed.startsWith('@') && platform !== 'web'
-  if (named && !isMention) return named
+  if (teamMatch && !isMention) return teamMatch
 
-  const [account, ...others] = await accountsNamed(name, platform, directory)
+  const [account, ...others] = await findAccountsNamed(name, platform, directory)
   if (others.length > 0) throw new Refused('ambiguous-person', { given, accounts: [account, ...others].join(', ') })
   if (account) return { account, person: access.person(account), label: name }
-  if (named) return named
+  if (teamMatch) return teamMatch
   throw new Refused('unknown-person', { given })
 }
 
@@ -66,24 +67,26 @@ function readAccount(typed: string): Omit<Colleague, 'person'> | undefined {
 }
 
 /** Only a whole name counts, since the answer decides who gets a role. */
-async function accountsNamed(name: string, platform: string, { searchAccounts }: Directory): Promise<Identity[]> {
+async function findAccountsNamed(name: string, platform: string, { searchAccounts }: Directory): Promise<Identity[]> {
   if (platform === 'web') return identity.safeParse(`web:${name}`).success ? [`web:${name}`] : []
 
   const candidates = await searchAccounts(platform, name)
-  const matches = candidates.filter(({ id, names }) => id === name || names.some((one) => isSameName(one, name)))
+  const matches = candidates.filter(
+    ({ id, names }) => id === name || names.some((accountName) => isSameName(accountName, name)),
+  )
   return [...new Set(matches.map(({ id }) => `${platform}:${id}`))]
 }
 
 /** A name for an account that has none: the one that its platform shows, else the account itself. */
 export async function suggestName({ account, label }: Colleague, { searchAccounts }: Directory): Promise<string> {
   const [platform = '', id = ''] = account.split(':')
-  let shown = platform === 'web' ? id : label
-  if (!shown) {
+  let displayName = platform === 'web' ? id : label
+  if (!displayName) {
     const candidates = await searchAccounts(platform, id)
-    shown = candidates.find((candidate) => candidate.id === id)?.names[0]
+    displayName = candidates.find((candidate) => candidate.id === id)?.names[0]
   }
 
-  const words = shown?.slice(0, 50).match(/[\p{L}\p{N}]+(?:[_-][\p{L}\p{N}]+)*/gu)
+  const words = displayName?.slice(0, 50).match(/[\p{L}\p{N}]+(?:[_-][\p{L}\p{N}]+)*/gu)
   return words?.join('.') ?? account
 }
 

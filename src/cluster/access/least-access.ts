@@ -1,11 +1,12 @@
+/** Finds the privileges that an activity needs, and the smallest Proxmox role that has them. */
 import type { Catalogue } from '../../core/catalogue.ts'
 import { Refused } from '../../core/errors.ts'
 import { type Need, needsOf, privilegesByPath } from '../../core/needs.ts'
 import type { AccessRole } from '../../proxmox/port.ts'
 
-const config = ['CDROM', 'CPU', 'Cloudinit', 'Disk', 'HWType', 'Memory', 'Network', 'Options']
+const configParts = ['CDROM', 'CPU', 'Cloudinit', 'Disk', 'HWType', 'Memory', 'Network', 'Options']
 
-/** What `may:` accepts → the privileges that Proxmox requires. */
+/** The activities that the argument `may:` accepts, each with the privileges that Proxmox requires for it. */
 const activities: Readonly<Record<string, readonly string[]>> = {
   see: ['VM.Audit'],
   power: ['VM.Audit', 'VM.PowerMgmt'],
@@ -13,7 +14,7 @@ const activities: Readonly<Record<string, readonly string[]>> = {
   snapshot: ['VM.Audit', 'VM.Snapshot', 'VM.Snapshot.Rollback'],
   backup: ['VM.Audit', 'VM.Backup'],
   migrate: ['VM.Audit', 'VM.Migrate'],
-  configure: ['VM.Audit', ...config.map((part) => `VM.Config.${part}`)],
+  configure: ['VM.Audit', ...configParts.map((part) => `VM.Config.${part}`)],
   audit: ['Datastore.Audit', 'Pool.Audit', 'Sys.Audit', 'VM.Audit'],
 }
 
@@ -30,34 +31,38 @@ export interface WantedAccess {
  */
 export function findWantedAccess(given: string, path: string, catalogue: Catalogue, major: number): WantedAccess {
   const word = given.trim().toLowerCase()
-  const known = activities[word]
-  if (known) return { privileges: [...known].sort(), elsewhere: [] }
+  const activityPrivileges = activities[word]
+  if (activityPrivileges) return { privileges: [...activityPrivileges].sort(), elsewhere: [] }
+
   const group = catalogue.groupNamed(word)?.name
   const command = catalogue.get(word)
   const entries = command ? [command] : catalogue.entries.filter((entry) => entry.group === group)
   if (entries.length === 0) throw new Refused('access-wish', { given, wishes: Object.keys(activities).join(', ') })
+
   const needs = entries.flatMap((entry): readonly Need[] => {
     const { read, act } = needsOf(entry, catalogue)
     return [...read, ...act]
   })
-  const all = privilegesByPath(needs, major)
-  const here = all.filter((need) => reaches(path, need.path))
-  if (here.length === 0) {
-    const wanted = all.map((need) => `${need.privileges.join(', ')} (${need.path})`).join('; ')
+  const allNeeds = privilegesByPath(needs, major)
+  const needsOnPath = allNeeds.filter((need) => reaches(path, need.path))
+  if (needsOnPath.length === 0) {
+    const wanted = allNeeds.map((need) => `${need.privileges.join(', ')} (${need.path})`).join('; ')
     throw new Refused('access-wish-elsewhere', { given, path, wanted: wanted || '-' })
   }
+
   return {
-    privileges: [...new Set(here.flatMap(({ privileges }) => privileges))].sort(),
-    elsewhere: all.filter((need) => !reaches(path, need.path)),
+    privileges: [...new Set(needsOnPath.flatMap(({ privileges }) => privileges))].sort(),
+    elsewhere: allNeeds.filter((need) => !reaches(path, need.path)),
   }
 }
 
-/** Whether a role on `path` applies to calls that Proxmox checks on `need`: `/pool/web` applies to the guests in the pool. */
-function reaches(path: string, need: string): boolean {
-  if (path === '/') return true
-  const kind = path.split('/')[1]!
-  const wanted = need.split('/')[1]!
-  return kind === wanted || (kind === 'pool' && ['vms', 'storage'].includes(wanted))
+/** Whether a role applies to calls that Proxmox checks on another path: `/pool/web` applies to the guests in the pool. */
+function reaches(rolePath: string, checkedPath: string): boolean {
+  if (rolePath === '/') return true
+
+  const roleKind = rolePath.split('/')[1]!
+  const checkedKind = checkedPath.split('/')[1]!
+  return roleKind === checkedKind || (roleKind === 'pool' && ['vms', 'storage'].includes(checkedKind))
 }
 
 export interface Choice {
@@ -69,7 +74,7 @@ export interface Choice {
 /** The role with all these privileges and the fewest others; undefined when no role has them all. */
 export function smallestRole(roles: readonly AccessRole[], privileges: readonly string[]): Choice | undefined {
   const [role] = roles
-    .filter((one) => privileges.every((privilege) => one.privileges.includes(privilege)))
+    .filter((candidate) => privileges.every((privilege) => candidate.privileges.includes(privilege)))
     .sort((a, b) => a.privileges.length - b.privileges.length || a.name.localeCompare(b.name))
-  return role && { role, surplus: role.privileges.filter((one) => !privileges.includes(one)).sort() }
+  return role && { role, surplus: role.privileges.filter((privilege) => !privileges.includes(privilege)).sort() }
 }

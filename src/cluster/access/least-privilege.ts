@@ -1,8 +1,9 @@
+/** Generates the `pveum` lines and the manual page that give Quorum only the privileges that its commands need. */
 import type { Catalogue } from '../../core/catalogue.ts'
 import { everyPrivilege, needsOf, privilegesByPath } from '../../core/needs.ts'
 
 /** The newest major version of Proxmox VE. */
-const newest = 9
+const newestMajor = 9
 
 const roleLine = (privileges: readonly string[]): string => `pveum role add Quorum --privs "${privileges.join(',')}"`
 
@@ -18,7 +19,7 @@ export function olderRoleLines(catalogue: Catalogue): Record<string, string> {
 }
 
 /** The `pveum` commands that create the user, the role and the two tokens, with only the privileges that commands need. */
-export function privilegeScript(catalogue: Catalogue, major = newest): string[] {
+export function privilegeScript(catalogue: Catalogue, major = newestMajor): string[] {
   return [
     roleLine(everyPrivilege(catalogue, 'act', major)),
     'pveum user add quorum@pve --comment "Quorum"',
@@ -30,7 +31,7 @@ export function privilegeScript(catalogue: Catalogue, major = newest): string[] 
 }
 
 /** The same for the account that manages access. It is separate, since it can give itself every permission. */
-export function accessScript(catalogue: Catalogue, major = newest): string[] {
+export function accessScript(catalogue: Catalogue, major = newestMajor): string[] {
   return [
     `pveum role add QuorumAccess --privs "${everyPrivilege(catalogue, 'access', major).join(',')}"`,
     'pveum user add quorum-access@pve --comment "Quorum, access alone"',
@@ -39,7 +40,7 @@ export function accessScript(catalogue: Catalogue, major = newest): string[] {
   ]
 }
 
-const config = `\`\`\`yaml
+const configExample = `\`\`\`yaml
 clusters:
   - name: main
     endpoints: [https://10.0.0.1:8006, https://10.0.0.2:8006]
@@ -92,43 +93,46 @@ export function leastPrivilege(catalogue: Catalogue): string {
   const olderRoles = Object.entries(olderRoleLines(catalogue)).map(([versions, line]) =>
     [`${versions}:`, '', '```sh', line, '```'].join('\n'),
   )
-  const calls = rootCalls(catalogue)
+  const calls = listRootCalls(catalogue)
+
   const parts = (['en', 'es'] as const).flatMap((language) => {
     const say = words[language]
     const root = calls.length === 0 ? [] : [`${say.root}\n\n${calls.map((line) => `- ${line}`).join('\n')}`]
     return [
       say.title,
       say.intro,
-      script(newest),
+      script(newestMajor),
       say.older,
       ...olderRoles,
       say.after,
-      config,
+      configExample,
       say.check,
       say.narrow,
       say.access,
       ['```sh', ...accessScript(catalogue), '```'].join('\n'),
       say.why,
-      table(say.columns, rows(catalogue)),
+      formatTable(say.columns, listPrivilegeRows(catalogue)),
       ...root,
     ]
   })
   return `${parts.join('\n\n')}\n`
 }
 
-const own = (catalogue: Catalogue) => catalogue.entries.filter(({ path, file }) => path === file)
+/** Leaves out the entries that list a command under a second path. */
+const listCommands = (catalogue: Catalogue) => catalogue.entries.filter(({ path, file }) => path === file)
 
-function rows(catalogue: Catalogue): string[][] {
-  const users = new Map<string, string[]>()
-  for (const entry of own(catalogue)) {
-    for (const { path, privileges } of privilegesByPath(needsOf(entry, catalogue).act, newest)) {
+function listPrivilegeRows(catalogue: Catalogue): string[][] {
+  const commandsByPrivilege = new Map<string, string[]>()
+  for (const entry of listCommands(catalogue)) {
+    for (const { path, privileges } of privilegesByPath(needsOf(entry, catalogue).act, newestMajor)) {
       for (const privilege of privileges) {
         const key = `${privilege} ${path}`
-        users.set(key, [...(users.get(key) ?? []), entry.path])
+        commandsByPrivilege.set(key, [...(commandsByPrivilege.get(key) ?? []), entry.path])
       }
     }
   }
-  return [...users]
+
+  return [...commandsByPrivilege]
     .sort(([a], [b]) => a.localeCompare(b))
     .map(([key, commands]) => {
       const [privilege = '', path = ''] = key.split(' ')
@@ -136,12 +140,12 @@ function rows(catalogue: Catalogue): string[][] {
     })
 }
 
-const rootCalls = (catalogue: Catalogue): string[] =>
-  own(catalogue).flatMap((entry) =>
+const listRootCalls = (catalogue: Catalogue): string[] =>
+  listCommands(catalogue).flatMap((entry) =>
     needsOf(entry, catalogue).act.flatMap((need) =>
       'rootOnly' in need ? [`\`${need.rootOnly}\`: ${entry.path}`] : [],
     ),
   )
 
-const table = (columns: string[], lines: string[][]): string =>
+const formatTable = (columns: string[], lines: string[][]): string =>
   [columns, columns.map(() => '---'), ...lines].map((cells) => `| ${cells.join(' | ')} |`).join('\n')

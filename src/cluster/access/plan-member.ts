@@ -86,7 +86,7 @@ async function choosePerson(
 
   if (typedName !== undefined && !isPersonName(typedName)) throw new Refused('bad-name', { arg: 'name' })
   const name = typedName ?? (await suggestName(colleague, services))
-  const namesake = services.access.people.find((one) => isSameName(one.name, name))
+  const namesake = services.access.people.find((other) => isSameName(other.name, name))
   if (namesake && typedName === undefined) {
     const line = ['team add', account, role].filter(Boolean).join(' ')
     const quoted = namesake.name.includes(' ') ? `"${namesake.name}"` : namesake.name

@@ -1,3 +1,4 @@
+/** What admins have set about the team in the chat, and how it is merged with the people of quorum.yaml. */
 import type { Grant, Identity, Person, Role } from '../../core/roles.ts'
 import type { OncallPlan, Turns } from './oncall-plan.ts'
 
@@ -8,7 +9,7 @@ export interface Member {
   accounts: readonly Identity[]
   /** For a person of quorum.yaml, their accounts there. Once the file has none of them, this member no longer counts. */
   configuredAccounts: readonly Identity[]
-  /** Absent: the chat gave only a name or an account. */
+  /** There is no role if the chat gave only a name or an account. */
   role?: Role | undefined
   /** The change passed `approvals.access`. */
   isApproved: boolean
@@ -32,7 +33,7 @@ export interface ConfiguredTeam {
 /** The people of quorum.yaml and of the chat together. */
 export interface Roster {
   people: Person[]
-  /** Only those of the chat. */
+  /** Only the roles that were given in the chat. */
   grants: Grant[]
   /** The stored members that count, each with the name of its person. */
   names: Map<Member, string>
@@ -73,7 +74,7 @@ export function withRotation(plan: OncallPlan, rotation: Turns): OncallPlan {
   if (plan.rotation) return { ...plan, rotation }
 
   // Without a rotation of its own, the file cannot name the person on call in its policy.
-  const [first = { afterMs: 0, notify: [] }, ...later] = plan.policy.critical
-  const critical = [{ ...first, notify: [...first.notify, 'person' as const] }, ...later]
+  const [firstLevel = { afterMs: 0, notify: [] }, ...laterLevels] = plan.policy.critical
+  const critical = [{ ...firstLevel, notify: [...firstLevel.notify, 'person' as const] }, ...laterLevels]
   return { ...plan, rotation, policy: { ...plan.policy, critical } }
 }

@@ -49,7 +49,7 @@ export class Team implements ChatTeam {
     return rotation ? withRotation(oncall, rotation.turns) : oncall
   }
 
-  /** Undefined: the rotation of quorum.yaml counts, if there is one. */
+  /** The rotation that was set in the chat, while it counts. Without it, the rotation of quorum.yaml applies. */
   get chatRotation(): { turns: Turns; by: Identity } | undefined {
     const { rotation } = this.#record
     if (!rotation || canonical(rotation.replaces) !== canonical(this.configuredRotation)) {
@@ -66,7 +66,7 @@ export class Team implements ChatTeam {
     return this.#configured.oncall.rotation
   }
 
-  /** While Redis is away nobody can change the team, so what was read last stays in place. */
+  /** While Redis is unreachable nobody can change the team, so what was read last stays in place. */
   refresh(): Promise<void> {
     this.#reading ??= this.#store
       .read()
