@@ -65,10 +65,11 @@ export default defineCommand({
       readAnsweringNodes(proxmox, signal),
     ])
     if (voters.quorate) throw new Refused('has-quorum', { cluster })
+
     const { expected, present, needed, offline: unsorted } = computeQuorum(voters)
     const offline = unsorted.toSorted()
-    const alive = offline.find((name) => answering.includes(name))
-    if (alive !== undefined) throw new Refused('node-still-answers', { node: alive })
+    const answeringNode = offline.find((name) => answering.includes(name))
+    if (answeringNode !== undefined) throw new Refused('node-still-answers', { node: answeringNode })
 
     const remaining = voters.members
       .filter(({ online }) => online)
@@ -77,9 +78,12 @@ export default defineCommand({
     const [node] = remaining
     // Corosync is not running on the node that answers, so there is nobody to take the new number.
     if (node === undefined) throw new Refused('no-quorum', { cluster })
+
     const warnings = [say('risk', { offline: offline.join(', ') })]
     const { qdevice } = voters
-    if (qdevice && !qdevice.isConnected && present + qdevice.votes >= needed) warnings.push(say('qdevice'))
+    const wouldQdeviceHelp = qdevice && !qdevice.isConnected && present + qdevice.votes >= needed
+    if (wouldQdeviceHelp) warnings.push(say('qdevice'))
+
     return run(clusterExpect.job({ node, voteCount: present, offline }), {
       title: say('title', { expected, present }),
       node,

@@ -56,10 +56,12 @@ export default defineCommand({
     const { ha } = services.words[asker.language]
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
+
     const fencing = entries.find(({ type }) => type === 'fencing')
     if (!fencing) throw new Refused('cannot-disarm')
     const state = fencing.armedState ?? ''
     if (state !== 'disarmed' && state !== 'disarming') throw new Refused('is-armed')
+
     return run(haArm.job({ to: 'armed' }), {
       title: say('title'),
       running: say('running'),

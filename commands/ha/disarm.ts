@@ -63,13 +63,15 @@ export default defineCommand({
     { say: 'ha disarm mode:ignore', plans: 'ha-arm' },
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { ha, say: shared } = services.words[asker.language]
+    const { ha, say: commonWords } = services.words[asker.language]
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
+
     const fencing = entries.find(({ type }) => type === 'fencing')
     if (!fencing) throw new Refused('cannot-disarm')
     const state = fencing.armedState ?? ''
     if (state.startsWith('disarm')) throw new Refused('is-disarmed', { mode: fencing.resourceMode ?? '' })
+
     const sids = entries.filter(({ type }) => type === 'service').map(({ sid = '' }) => sid)
     const { mode } = args
     return run(haArm.job({ to: 'disarmed', mode }), {
@@ -78,7 +80,7 @@ export default defineCommand({
       node: someNode({ nodes }),
       shows: [
         { name: ha.labels.ha, value: `${state} → disarmed (${mode})` },
-        { name: say('what'), value: sids.join(', ') || shared.none },
+        { name: say('what'), value: sids.join(', ') || commonWords.none },
       ],
       warnings: [say('means'), mode === 'freeze' ? say('freeze') : say('ignore')],
       explain: { shell: [`ha-manager crm-command disarm-ha ${mode}`], clicks: [ha.clicks.noClicks] },

@@ -54,31 +54,33 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const { ha } = services.words[asker.language]
-    const { shutdownPolicy: was = 'conditional' } = await proxmox.clusterOptions({ signal })
+    const { shutdownPolicy: currentPolicy = 'conditional' } = await proxmox.clusterOptions({ signal })
     if (args.to === undefined) {
       return answer({
-        title: say('shows', { cluster, policy: was }),
+        title: say('shows', { cluster, policy: currentPolicy }),
         text: `${say('text')}\n${say('set')}`,
         table: {
           columns: [ha.labels.policy, ha.labels.onShutdown, ha.labels.onReboot],
           rows: policies.map((policy) => [
-            policy === was ? `${policy} (${say('current')})` : policy,
+            policy === currentPolicy ? `${policy} (${say('current')})` : policy,
             ha.policies[policy].shutdown,
             ha.policies[policy].reboot,
           ]),
         },
       })
     }
+
     const { to } = args
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
-    if (to === was) throw new Refused('ha-nothing-to-change', { what: `shutdown_policy ${was}` })
-    return run(haPolicy.job({ was, to }), {
+    if (to === currentPolicy) throw new Refused('ha-nothing-to-change', { what: `shutdown_policy ${currentPolicy}` })
+
+    return run(haPolicy.job({ was: currentPolicy, to }), {
       title: say('title', { policy: to }),
       running: say('running', { policy: to }),
       node: someNode({ nodes }),
       shows: [
-        { name: ha.labels.policy, value: `${was} → ${to}` },
+        { name: ha.labels.policy, value: `${currentPolicy} → ${to}` },
         { name: ha.labels.onShutdown, value: ha.policies[to].shutdown },
         { name: ha.labels.onReboot, value: ha.policies[to].reboot },
       ],
@@ -86,7 +88,7 @@ export default defineCommand({
         shell: [`pvesh set /cluster/options --ha shutdown_policy=${to}`],
         clicks: [fill(ha.clicks.options, { policy: to })],
       },
-      state: { was },
+      state: { was: currentPolicy },
     })
   },
 })

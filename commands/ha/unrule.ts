@@ -47,12 +47,15 @@ export default defineCommand({
     const rule = ruleName(args.rule)
     const facts = await readGroupFacts(context)
     const { site, groups, words } = facts
+
     const group = groups.find(({ name }) => name === rule)
     if (group) return planDeletingGroup(haConfig, facts, group)
-    const found = site.rules?.find((one) => one.rule === rule)
-    if (!found) throw new Refused('ha-no-rule', { rule })
+
+    const affinityRule = site.rules?.find((candidate) => candidate.rule === rule)
+    if (!affinityRule) throw new Refused('ha-no-rule', { rule })
     refuseWithoutQuorum(site, cluster)
-    const changes: HaChange[] = [{ what: 'rule', id: rule, was: ruleSettings(found), to: null }]
+
+    const changes: HaChange[] = [{ what: 'rule', id: rule, was: ruleSettings(affinityRule), to: null }]
     return run(haConfig.job({ changes }), {
       title: say('title', { rule }),
       running: say('running', { rule }),

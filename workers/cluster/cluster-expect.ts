@@ -51,17 +51,20 @@ export default defineWorker({
     const { payload, proxmox, drills, step, until, say } = context
     const { node, voteCount, offline } = payload
     await step('check', () => refuseIfPowered(drills, offline))
+
     const findQuorum = async (): Promise<ClusterStatus | undefined> => {
       const status = await proxmox.clusterStatus({ avoid: offline }).catch(() => undefined)
       const returned = status?.members.find(({ name, online }) => online && offline.includes(name))
       if (returned) throw new Refused('votes-changed', { node: returned.name })
       return status?.cluster?.quorate ? status : undefined
     }
+
     return step('wait', async () => {
       const status = await askToPaste(context, node, [`pvecm expected ${voteCount}`], () =>
         until(findQuorum, pasteTimes),
       )
       if (!status) throw new Refused('still-no-quorum')
+
       const online = status.members.filter((member) => member.online).map(({ name }) => name)
       return {
         values: { online: online.sort().join(', ') },

@@ -63,17 +63,21 @@ export default defineWorker({
     const { cluster, witnesses, replicationJobs } = await step('look', () =>
       checkRemoval(proxmox, node, { replication }),
     )
-    const [by, other] = witnesses
-    const place = { host: by, cluster: job.cluster }
+
+    // One member removes the node, and another one confirms the result.
+    const [actingNode, confirmingNode] = witnesses
+    const place = { host: actingNode, cluster: job.cluster }
     const password = await readRootPassword({ root, words, secret }, 'password', place)
     const member = await logInAsRoot(root, place, password, { host: node })
     const isGone = async (avoid: string[]) => !(await proxmox.votes({ avoid })).some(({ name }) => name === node)
+
     try {
       for (const [i, id] of replicationJobs.entries()) {
         const isDone = async () => !(await proxmox.replicationPlans()).some((plan) => plan.id === id)
         const send = () => member.deleteReplication(id)
         await change('replication', { call: 'DELETE /cluster/replication/{id}', id, isDone, send }, i + 1)
       }
+
       await expectChanges(membershipChanges(node), { forMs: membershipWithinMs })
       await change('remove', {
         call: 'DELETE /cluster/config/nodes/{node}',
@@ -84,15 +88,16 @@ export default defineWorker({
     } finally {
       await member.close()
     }
+
     return step('check', async () => {
-      const look = async () => (await isGone([node, by])) || undefined
-      const gone = await until(look, { everyMs: 1000, withinMs: goneWithinMs })
-      if (!gone) throw new Refused('still-listed', { node, by: other, seconds: goneWithinMs / 1000 })
+      const checkGone = async () => (await isGone([node, actingNode])) || undefined
+      const isRemoved = await until(checkGone, { everyMs: 1000, withinMs: goneWithinMs })
+      if (!isRemoved) throw new Refused('still-listed', { node, by: confirmingNode, seconds: goneWithinMs / 1000 })
       return { values: { node, cluster }, warnings: [say('alive', { node }), say('folder', { node })] }
     })
   },
   async leftovers({ payload: { node }, proxmox, say }) {
-    const listed = (await proxmox.votes({ avoid: [node] })).some(({ name }) => name === node)
-    return listed ? [say('left', { node })] : []
+    const isListed = (await proxmox.votes({ avoid: [node] })).some(({ name }) => name === node)
+    return isListed ? [say('left', { node })] : []
   },
 })

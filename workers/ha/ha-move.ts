@@ -90,6 +90,8 @@ export default defineWorker({
     const { sid, name, how, from, target, along, failsBack } = payload
     const guest = vmidOfSid(sid)
     const values = { name, target, guest }
+    const readPlace = () => orUndefined(readHaPlace(proxmox, sid))
+
     await expectChanges(expectMoves([sid, ...along]), { forMs: endsWithinMs })
     await change('ask', {
       call: `POST /cluster/ha/resources/${sid}/${how}`,
@@ -97,38 +99,47 @@ export default defineWorker({
       isDone: async () => (await readHaPlace(proxmox, sid))?.heading === target,
       send: async () => {
         const { comigrated, blocking } = await proxmox.moveHaResource(sid, how, target)
-        const named = blocking.map((one) => one.sid).join(', ')
-        if (blocking.length > 0) throw new Refused('was-blocked', { ...values, blocking: named })
+        const blockingSids = blocking.map((resource) => resource.sid).join(', ')
+        if (blocking.length > 0) throw new Refused('was-blocked', { ...values, blocking: blockingSids })
         if (comigrated.length > 0) await shows([{ name: say('along'), value: comigrated.join(', ') }])
       },
       showsWithinMs: beginsWithinMs,
     })
+
     await step('taken', async () => {
-      const begun = async () => ((await quietly(readHaPlace(proxmox, sid)))?.heading === target ? true : undefined)
-      if (await until(begun, { everyMs: 1000, withinMs: beginsWithinMs })) return true
-      const raw = failureOf((await migrationsOf(proxmox, guest, job.ordered.at)).at(-1))
+      const hasBegun = async () => ((await readPlace())?.heading === target ? true : undefined)
+      if (await until(hasBegun, { everyMs: 1000, withinMs: beginsWithinMs })) return true
+
+      const migrations = await readMigrations(proxmox, guest, job.ordered.at)
+      const raw = findTaskError(migrations.at(-1))
       throw new Refused('not-taken', values, { raw })
     })
+
     return step('moved', async () => {
       const findEnd = async () => {
-        const place = await quietly(readHaPlace(proxmox, sid))
+        const place = await readPlace()
         return place?.settled || place?.state === 'error' ? place : undefined
       }
       const waitForEnd = () => until(findEnd, { everyMs: 1000, withinMs: endsWithinMs })
+
       let end = await waitForEnd()
       if (end?.node === target && failsBack) {
-        const isLeaving = async () =>
-          (await quietly(readHaPlace(proxmox, sid)))?.heading === target ? undefined : true
+        const isLeaving = async () => ((await readPlace())?.heading === target ? undefined : true)
         if (await until(isLeaving, { everyMs: 1000, withinMs: beginsWithinMs })) end = await waitForEnd()
       }
       if (!end) throw new Refused('still-moving', values)
+
       const { node } = end
-      const migrations = await migrationsOf(proxmox, guest, job.ordered.at)
-      const raw = failureOf(migrations.at(-1))
+      const migrations = await readMigrations(proxmox, guest, job.ordered.at)
+      const raw = findTaskError(migrations.at(-1))
       if (end.state === 'error') throw new Refused('in-error', values, { raw })
-      const reachedTarget =
-        node === target || migrations.some((task) => task.node === from && task.exit !== undefined && !failureOf(task))
+
+      const hasLeftSource = migrations.some(
+        (task) => task.node === from && task.exit !== undefined && !findTaskError(task),
+      )
+      const reachedTarget = node === target || hasLeftSource
       if (!reachedTarget) throw new Refused('move-failed', { ...values, node }, { raw })
+
       return {
         values: { ...values, title: titleOfSid(sid, name), node },
         fields: [{ name: say('wasOn'), value: from }],
@@ -142,17 +153,17 @@ export default defineWorker({
   },
 })
 
-const quietly = <T>(request: Promise<T>): Promise<T | undefined> => request.catch(() => undefined)
+const orUndefined = <T>(request: Promise<T>): Promise<T | undefined> => request.catch(() => undefined)
 
 type Task = Awaited<ReturnType<ProxmoxWriterPort['clusterTasks']>>[number]
 
 /** The guest's migration tasks since the order, oldest first. Each ran on the node that the guest left. */
-async function migrationsOf(proxmox: ProxmoxWriterPort, guest: number, since: number): Promise<Task[]> {
-  const tasks = (await quietly(proxmox.clusterTasks())) ?? []
+async function readMigrations(proxmox: ProxmoxWriterPort, guest: number, since: number): Promise<Task[]> {
+  const tasks = (await orUndefined(proxmox.clusterTasks())) ?? []
   return tasks
     .filter(({ id, type, starttime }) => id === String(guest) && /^(?:q|vz)migrate$/.test(type) && starttime >= since)
     .sort((a, b) => a.starttime - b.starttime)
 }
 
-const failureOf = (task: Task | undefined): string | undefined =>
+const findTaskError = (task: Task | undefined): string | undefined =>
   task?.exit === 'OK' || task?.exit?.startsWith('WARNINGS') ? undefined : task?.exit

@@ -22,12 +22,13 @@ export default defineWorker({
   },
   async run({ payload, proxmox, change }) {
     const { was, to } = payload
-    const now = async () => (await proxmox.clusterOptions()).shutdownPolicy ?? 'conditional'
+    const readPolicy = async () => (await proxmox.clusterOptions()).shutdownPolicy ?? 'conditional'
+
     await change('set', {
       call: 'PUT /cluster/options',
-      isDone: async () => (await now()) === to,
+      isDone: async () => (await readPolicy()) === to,
       send: async () => {
-        if ((await now()) !== was) throw new Refused('ha-changed-meanwhile', { what: 'shutdown_policy' })
+        if ((await readPolicy()) !== was) throw new Refused('ha-changed-meanwhile', { what: 'shutdown_policy' })
         await proxmox.updateClusterOptions({ ha: `shutdown_policy=${to}` })
       },
     })

@@ -1,3 +1,4 @@
+/** Plans how guests return to a node after it was drained, that is, emptied for maintenance. */
 import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
@@ -12,9 +13,9 @@ import type { Stay } from './drain.ts'
 export async function findDrainedGuests(proxmox: Proxmox, { guests }: DrainedNode): Promise<string[]> {
   const sids: string[] = []
   for (const atSeconds of new Set(guests.map(({ seenAtSeconds }) => seenAtSeconds))) {
-    const seen = guests.filter(({ seenAtSeconds }) => seenAtSeconds === atSeconds).map(({ sid }) => sid)
-    const replaced = new Set(await findReplacedGuests(proxmox, { vmids: seen.map(vmidOfSid), atSeconds }))
-    sids.push(...seen.filter((sid) => !replaced.has(vmidOfSid(sid))))
+    const seenSids = guests.filter(({ seenAtSeconds }) => seenAtSeconds === atSeconds).map(({ sid }) => sid)
+    const replacedVmids = new Set(await findReplacedGuests(proxmox, { vmids: seenSids.map(vmidOfSid), atSeconds }))
+    sids.push(...seenSids.filter((sid) => !replacedVmids.has(vmidOfSid(sid))))
   }
   return sids
 }
@@ -33,25 +34,35 @@ export function planReturn(
   { node, sids, failbackSids }: ReturnOrder,
 ): { moves: MoveFromNode[]; stays: Stay[] } {
   const { model } = facts
-  const online = openNodesOf(model).map(({ name }) => name)
-  const home = model.nodes.find(({ name }) => name === node)
-  const closed = home?.intake === 'maintenance' || home?.intake === 'not-ready' ? home.intake : undefined
+  const openNodes = openNodesOf(model).map(({ name }) => name)
+  const drainedNode = model.nodes.find(({ name }) => name === node)
+  const closedReason =
+    drainedNode?.intake === 'maintenance' || drainedNode?.intake === 'not-ready' ? drainedNode.intake : undefined
   // A node that has just booted has not reported its memory yet.
-  let freeBytes = home?.maxMemory ? home.maxMemory - home.memory : Number.POSITIVE_INFINITY
+  let freeBytes = drainedNode?.maxMemory ? drainedNode.maxMemory - drainedNode.memory : Number.POSITIVE_INFINITY
+
+  const awayGuests = model.guests.filter((guest) => sids.includes(guest.sid) && guest.node !== node)
   const moves: MoveFromNode[] = []
   const stays: Stay[] = []
-  for (const guest of model.guests.filter((one) => sids.includes(one.sid) && one.node !== node)) {
+  for (const guest of awayGuests) {
     const { sid, name, running } = guest
-    const managed = model.managed.find((one) => one.sid === sid && one.wanted !== 'ignored')
+    const managed = model.managed.find((resource) => resource.sid === sid && resource.wanted !== 'ignored')
     const hasFailback = managed?.wanted === 'started' && (managed.failback || failbackSids.includes(sid))
-    const allowed = (hasFailback ? preferredNodes : allowedNodes)(model.affinities, sid, online)
+    const allowed = (hasFailback ? preferredNodes : allowedNodes)(model.affinities, sid, openNodes)
+
     const [obstacle] = findObstacles(facts, guest, node, { isAllowed: true })
-    const why = closed ?? whyNotMovable(model, guest) ?? obstacle?.why
-    if (why) stays.push({ sid, name, why, key: obstacle?.key ?? '' })
-    else if (managed && !allowed.includes(node)) stays.push({ sid, name, why: 'prefers-other', key: '' })
-    else if (hasFailback && !allowed.includes(guest.node)) freeBytes -= guest.memory
-    else if (running && guest.memory > freeBytes) stays.push({ sid, name, why: 'memory', key: '' })
-    else {
+    const why = closedReason ?? findReasonToStay(model, guest) ?? obstacle?.why
+    const failsBackByItself = hasFailback && !allowed.includes(guest.node)
+
+    if (why) {
+      stays.push({ sid, name, why, key: obstacle?.key ?? '' })
+    } else if (managed && !allowed.includes(node)) {
+      stays.push({ sid, name, why: 'prefers-other', key: '' })
+    } else if (failsBackByItself) {
+      freeBytes -= guest.memory
+    } else if (running && guest.memory > freeBytes) {
+      stays.push({ sid, name, why: 'memory', key: '' })
+    } else {
       if (running) freeBytes -= guest.memory
       const localDisks = localDisksOf(facts.site, vmidOfSid(sid)).length > 0
       moves.push({ sid, name, source: guest.node, target: node, ha: managed !== undefined, running, localDisks })
@@ -60,8 +71,9 @@ export function planReturn(
   return { moves, stays }
 }
 
-function whyNotMovable(model: ClusterModel, guest: ModelGuest): Stay['why'] | undefined {
+function findReasonToStay(model: ClusterModel, guest: ModelGuest): Stay['why'] | undefined {
   if (!model.nodes.some(({ name, online }) => name === guest.node && online)) return 'node-offline'
+
   const managed = model.managed.find(({ sid, wanted }) => sid === guest.sid && wanted !== 'ignored')
   if (managed?.state === 'error') return 'error'
   if (managed && model.disarmed) return 'disarmed'

@@ -6,7 +6,7 @@ import { findBlocker, findStartBlockers, type StartBlocker } from './start-block
 import { readStartFacts } from './start-facts.ts'
 
 /** The number of requests must not grow with the cluster, so a large one takes several refreshes. */
-const mostGuestsPerRefresh = 20
+const maxGuestsPerRefresh = 20
 const freshForMs = 5 * 60_000
 
 interface Entry {
@@ -31,13 +31,13 @@ export class StartBlockerCache {
   isTied(sid: string, node: string): boolean {
     const entry = this.#entries.get(sid)
     if (entry?.node !== node) return false
-    const certain = entry.blockers.filter(({ code }) => code !== 'ha-start-unknown')
-    return certain.length > 0 && this.#targetsOf(entry).every((other) => findBlocker(certain, other))
+    const certainBlockers = entry.blockers.filter(({ code }) => code !== 'ha-start-unknown')
+    return certainBlockers.length > 0 && this.#listTargets(entry).every((other) => findBlocker(certainBlockers, other))
   }
 
   /** Whether other nodes were last seen online, but only in maintenance mode. */
   waitsForMaintenance(node: string): boolean {
-    const intakes = this.#nodes.filter(({ name }) => name !== node).map(({ name }) => this.#intakeOf(name))
+    const intakes = this.#nodes.filter(({ name }) => name !== node).map(({ name }) => this.#judgeIntake(name))
     return intakes.includes('maintenance') && !intakes.includes('open')
   }
 
@@ -47,24 +47,26 @@ export class StartBlockerCache {
     if (!entry) return true
     // A guest that has moved since it was read may have taken its local disks along.
     if (entry.node !== node) return entry.blockers.length > 0
-    return this.#targetsOf(entry).every((other) => findBlocker(entry.blockers, other))
+    return this.#listTargets(entry).every((other) => findBlocker(entry.blockers, other))
   }
 
   /** Reads the guests that are new or have moved, then those that were read longest ago. */
   async refresh(nowMs: number, signal: AbortSignal): Promise<void> {
     const { guests, nodes } = await this.#proxmox.resources({ signal })
     this.#nodes = nodes
+
     const managed = guests.filter(({ haState }) => haState !== undefined)
     const sids = new Set(managed.map(sidOf))
     for (const sid of this.#entries.keys()) if (!sids.has(sid)) this.#entries.delete(sid)
 
-    const due = managed
+    const dueGuests = managed
       .filter((guest) => nodes.some(({ name, status }) => name === guest.node && status !== 'offline'))
       .filter((guest) => nowMs - this.#readAtMs(guest) >= freshForMs)
       .sort((a, b) => this.#readAtMs(a) - this.#readAtMs(b))
-      .slice(0, mostGuestsPerRefresh)
+      .slice(0, maxGuestsPerRefresh)
+
     const configs = new Map<Guest, GuestConfig>()
-    await requestEach(due, async (guest) => {
+    await requestEach(dueGuests, async (guest) => {
       const config = await this.#proxmox.guestConfig(guest, { signal }).catch(() => undefined)
       if (config) configs.set(guest, config)
     })
@@ -78,13 +80,13 @@ export class StartBlockerCache {
     }
   }
 
-  #intakeOf(node: string): Intake {
+  #judgeIntake(node: string): Intake {
     return judgeIntake({ nodes: this.#nodes }, node)
   }
 
   /** A node that is offline still counts: it may be back before HA chooses. */
-  #targetsOf({ otherNodes }: Entry): string[] {
-    return otherNodes.filter((node) => this.#intakeOf(node) !== 'maintenance')
+  #listTargets({ otherNodes }: Entry): string[] {
+    return otherNodes.filter((node) => this.#judgeIntake(node) !== 'maintenance')
   }
 
   #readAtMs(guest: Guest): number {
