@@ -44,17 +44,18 @@ export default defineCommand({
       readResources(proxmox, signal),
       services.drains.list(cluster),
     ])
-    const online = nodes.filter(({ status }) => status === 'online').length
+
+    const onlineCount = nodes.filter(({ status }) => status === 'online').length
     const rows = nodes.map((node) => {
-      const its = guests.filter((guest) => guest.node === node.name && !guest.template)
-      const running = its.filter(({ status }) => status === 'running').length
-      const guestCount = hasStatistics(node) ? `${running} / ${its.length}` : String(its.length)
+      const nodeGuests = guests.filter((guest) => guest.node === node.name && !guest.template)
+      const runningCount = nodeGuests.filter(({ status }) => status === 'running').length
+      const guestCount = hasStatistics(node) ? `${runningCount} / ${nodeGuests.length}` : String(nodeGuests.length)
       return [...nodeRow(node, drains, words), guestCount]
     })
 
     return answer({
-      title: say('title', { cluster, online, count: nodes.length }),
-      state: online === nodes.length ? 'info' : 'warning',
+      title: say('title', { cluster, online: onlineCount, count: nodes.length }),
+      state: onlineCount === nodes.length ? 'info' : 'warning',
       table: tableOf([labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, labels.guests], rows),
     })
   },

@@ -55,10 +55,13 @@ export default defineCommand({
     { say: 'node renew-certificate pve1', refuses: 'no-acme' },
   ],
   async plan({ args, proxmox, cluster, say, signal }) {
-    const node = findNode((await proxmox.resources({ signal })).nodes, args.node, cluster).name
+    const { nodes } = await proxmox.resources({ signal })
+    const node = findNode(nodes, args.node, cluster).name
+
     const oldEndSeconds = await readProxyCertificateEnd(proxmox, node)
     if (oldEndSeconds === undefined || !(await proxmox.usesAcme(node, { signal })))
       throw new Refused('no-acme', { node })
+
     return run(certificateRenew.job({ node, oldEndSeconds }), {
       title: say('title', { node }),
       node,

@@ -26,7 +26,7 @@ import nodeRescue from '../../workers/nodes/node-rescue.ts'
 const maxGuestCount = 15
 
 /**
- * Gives the guests without HA of a dead node to another node. Proxmox cannot read their configurations while their node is
+ * Moves a dead node's guests without HA to another node. Proxmox cannot read their configurations while their node is
  * down, so the plan goes by the volumes that the target sees, and the job checks each configuration once it has moved.
  */
 export default defineCommand({
@@ -122,54 +122,60 @@ export default defineCommand({
       proxmox.clusterStatus({ signal }),
       services.drains.list(cluster),
     ])
+
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
     if (online) throw new Refused('rescue-online', { node })
     if (!status.cluster?.quorate) throw new Refused('rescue-no-quorum', { node })
 
-    const held = findHeldGuests(site, node)
-    const named = args.guests === undefined ? undefined : guestsNamed(site, args.guests, cluster)
-    const wanted = named ?? findStrandedGuests(site, node)
-    refuseHeldGuests(wanted.length === 0 ? held : held.filter(({ guest }) => wanted.includes(guest)), node)
+    const heldGuests = findHeldGuests(site, node)
+    const namedGuests = args.guests === undefined ? undefined : guestsNamed(site, args.guests, cluster)
+    const wanted = namedGuests ?? findStrandedGuests(site, node)
+    const blockingGuests = wanted.length === 0 ? heldGuests : heldGuests.filter(({ guest }) => wanted.includes(guest))
+    refuseHeldGuests(blockingGuests, node)
     if (wanted.length === 0) throw new Refused('rescue-nothing', { node })
     refuseOtherGuests(site, node, wanted)
 
-    const closed = findClosedNodes(
-      site,
-      drains.map((drain) => drain.node),
-    )
+    const drainedNodes = drains.map((drain) => drain.node)
+    const closed = findClosedNodes(site, drainedNodes)
     const target = findNode(site.nodes, args.target ?? chooseTarget(site.nodes, closed), cluster).name
     const isClosedByHa = closed.has(target) && closed.get(target) !== 'drained'
     if (args.target === undefined && isClosedByHa) throw new Refused('rescue-closed-target', { node, target })
-    const storages = site.storages.filter((one) => one.node === target && one.content.some(isDiskContent))
+
+    const storages = site.storages.filter((storage) => storage.node === target && storage.content.some(isDiskContent))
     const [{ volumes, unread }] = await Promise.all([
       readVolumes(services.volumes(cluster), storages, { signal }),
       refuseIfAnswering(proxmox, [node], signal),
     ])
-    const storagesOf = ({ vmid }: Guest): typeof storages =>
+    const findDiskStorages = ({ vmid }: Guest): typeof storages =>
       volumes
         .filter(({ volume }) => volume.vmid === vmid && isDiskContent(volume.content))
         .map(({ storage }) => storage)
-    const movable = wanted.filter((guest) => storagesOf(guest).length > 0)
+
+    const movable = wanted.filter((guest) => findDiskStorages(guest).length > 0)
     const staying = wanted.filter((guest) => !movable.includes(guest))
     const stayingValues = { target, guests: staying.map(guestTitle).join(', '), first: staying[0]?.vmid }
     if (movable.length === 0 && unread.size > 0)
       throw new Refused('storages-unread', { storages: [...unread.keys()].join(', ') })
     if (movable.length === 0) throw new Refused('rescue-no-disks', stayingValues)
+
     const guests = movable.slice(0, maxGuestCount)
     const warnings = [say('risk', { node }), ...warnOfClosedNode(target, closed, services.words[asker.language])]
     if (staying.length > 0) warnings.push(say('noDisks', stayingValues))
     if (movable.length > guests.length) warnings.push(say('more', { node, count: movable.length - guests.length }))
-    const describe = (guest: Guest): string => {
-      const own = storagesOf(guest)
-      const names = [...new Set(own.map(({ storage }) => storage))].join(', ')
-      return say(own.every(({ shared }) => shared) ? 'shared' : 'copy', { target, storages: names })
+
+    const describeRescue = (guest: Guest): string => {
+      const diskStorages = findDiskStorages(guest)
+      const names = [...new Set(diskStorages.map(({ storage }) => storage))].join(', ')
+      const isAllShared = diskStorages.every(({ shared }) => shared)
+      return say(isAllShared ? 'shared' : 'copy', { target, storages: names })
     }
+
     return run(nodeRescue.job({ node, target, guests }), {
       title: say('title', { node, target }),
       node: target,
       shows: [
-        ...guests.map((guest) => ({ name: guestTitle(guest), value: describe(guest) })),
-        ...describeHeldGuests(held, node, asker.language),
+        ...guests.map((guest) => ({ name: guestTitle(guest), value: describeRescue(guest) })),
+        ...describeHeldGuests(heldGuests, node, asker.language),
         { name: say('how'), value: say('howText', { target }) },
       ],
       warnings,
@@ -185,8 +191,9 @@ const isDiskContent = (content: string): boolean => content === 'images' || cont
 
 function refuseOtherGuests(site: HaSite, node: string, wanted: readonly Guest[]): void {
   const stranded = findStrandedGuests(site, node)
-  const other = wanted.find((guest) => !stranded.includes(guest))
-  if (other) throw new Refused('rescue-other-guest', { name: guestTitle(other), node, guest: other.vmid })
+  const otherGuest = wanted.find((guest) => !stranded.includes(guest))
+  if (otherGuest)
+    throw new Refused('rescue-other-guest', { name: guestTitle(otherGuest), node, guest: otherGuest.vmid })
 }
 
 /** Memory counts in whole GiB, since it changes every second and people confirm this choice. */

@@ -6,7 +6,7 @@ import { findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import nodeRevertNetwork from '../../workers/nodes/node-revert-network.ts'
 
-/** Asks for confirmation, since the pending changes may be somebody else's work. */
+/** Discards a node's pending network changes. It asks for confirmation, since they may be somebody else's work. */
 export default defineCommand({
   aliases: { es: ['revertir-red'] },
   role: 'admin',
@@ -43,9 +43,12 @@ export default defineCommand({
     { say: 'node revert-network pve3', refuses: 'nothing-pending' },
   ],
   async plan({ args, proxmox, cluster, say, signal }) {
-    const node = findNode((await proxmox.resources({ signal })).nodes, args.node, cluster).name
+    const { nodes } = await proxmox.resources({ signal })
+    const node = findNode(nodes, args.node, cluster).name
+
     const { changes } = await proxmox.hostNetwork(node, { signal })
     if (changes === undefined) throw new Refused('nothing-pending', { node })
+
     // The header of the diff has only file names and times.
     const diff = changes.replace(/^--- .*\n\+\+\+ .*\n/, '')
     return run(nodeRevertNetwork.job({ node }), {

@@ -39,7 +39,9 @@ export default defineCommand({
   },
   examples: [{ say: 'node sync-time pve3', plans: 'node-sync-time' }],
   async plan({ args, proxmox, cluster, say, signal }) {
-    const node = findNode((await proxmox.resources({ signal })).nodes, args.node, cluster).name
+    const { nodes } = await proxmox.resources({ signal })
+    const node = findNode(nodes, args.node, cluster).name
+
     return run(nodeSyncTime.job({ node }), {
       title: say('title', { node }),
       node,

@@ -45,12 +45,14 @@ export default defineCommand({
     { say: 'node update-check pve9', refuses: 'unknown-node' },
   ],
   async plan({ args, proxmox, cluster, say, signal }) {
-    const { nodes: all } = await readResources(proxmox, signal)
+    const { nodes: allNodes } = await readResources(proxmox, signal)
     const nodes =
       args.node === undefined
-        ? all.filter(({ status }) => status === 'online').map(({ name }) => name)
-        : [findNode(all, args.node, cluster).name]
-    const skipped = args.node === undefined ? all.map(({ name }) => name).filter((name) => !nodes.includes(name)) : []
+        ? allNodes.filter(({ status }) => status === 'online').map(({ name }) => name)
+        : [findNode(allNodes, args.node, cluster).name]
+    const skipped =
+      args.node === undefined ? allNodes.map(({ name }) => name).filter((name) => !nodes.includes(name)) : []
+
     return run(nodeUpdates.job({ nodes, skipped }), {
       title: say('title', { nodes: nodes.join(', ') }),
       node: nodes[0] ?? '',

@@ -110,19 +110,20 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const { members } = await proxmox.clusterStatus({ signal })
-    const chosen = args.node === undefined ? members : [findAnyNode(members, args.node, cluster)]
-    const running = (await services.jobs.list({ cluster, live: true, most: 1000 })).find(
-      ({ worker }) => worker === 'node-update',
-    )
-    if (running) throw new Refused('update-running', { job: running.id })
+    const chosenMembers = args.node === undefined ? members : [findAnyNode(members, args.node, cluster)]
+
+    const liveJobs = await services.jobs.list({ cluster, live: true, most: 1000 })
+    const runningUpdate = liveJobs.find(({ worker }) => worker === 'node-update')
+    if (runningUpdate) throw new Refused('update-running', { job: runningUpdate.id })
 
     // A node at which an earlier update has stopped is finished before another one is touched.
     const drained = (await services.drains.list(cluster)).map(({ node }) => node)
-    const names = chosen.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+    const names = chosenMembers.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
     const nodes = [
       ...names.filter((name) => drained.includes(name)),
       ...names.filter((name) => !drained.includes(name)),
     ]
+
     await requireHealthy(proxmox, nodes, asker.language)
     const warnings = await requireRepositories(proxmox, nodes, asker.language, { signal })
     const usesRoot = args.root && (await services.hasRootWorker(cluster))
@@ -132,11 +133,13 @@ export default defineCommand({
     const avoid = drained.filter((node) => !nodes.includes(node))
     const drains = nodes.map((node) => ({ node, ...planDrain(facts, node, { copies: args.local, avoid }) }))
     for (const drain of drains) requireDrainable(drain, args, facts.model, services.words[asker.language])
+
     const moves = drains.flatMap((drain) => drain.moves)
     const stays = drains.flatMap((drain) => drain.stays)
     const restarting = moves.filter((move) => kindOfMove(move) === 'restarts')
     const copied = moves.filter(({ localDisks }) => localDisks)
-    const ownServices = await services.doctor.ownServicesAt(chosen.flatMap(({ ip }) => ip ?? []))
+    const ownServices = await services.doctor.ownServicesAt(chosenMembers.flatMap(({ ip }) => ip ?? []))
+
     if (restarting.length > 0) warnings.push(say('restarts', { guests: listGuests(restarting) }))
     if (copied.length > 0) warnings.push(say('copies', { guests: listGuests(copied) }))
     if (stays.length > 0 && args.reboot) warnings.push(say('shutDown', { guests: listGuests(stays) }))
@@ -149,7 +152,7 @@ export default defineCommand({
       mayCopyDisks: args.local,
       mayReboot: args.reboot,
       stayingSids: stays.map(({ sid }) => sid).sort(),
-      retryLine: lineOf(args),
+      retryLine: formatUpdateCommand(args),
     })
     return run(job, {
       title: say('title', { nodes: listBriefly(nodes) }),
@@ -186,24 +189,27 @@ function requireDrainable(
   words: Words,
 ): void {
   if (stays.length === 0 || !args.reboot) return
+
   if (!args.shutdown) {
     const wouldCopyingHelp = !args.local && stays.some(({ why }) => why === 'local-disk')
-    const next = lineOf(wouldCopyingHelp ? { ...args, local: true } : { ...args, shutdown: true })
+    const next = formatUpdateCommand(wouldCopyingHelp ? { ...args, local: true } : { ...args, shutdown: true })
     throw new Refused('update-cannot-drain', { node, stays: listStays(stays, node, words), next })
   }
-  const underHa = stays.find(({ sid }) => managed.some((one) => one.sid === sid && one.wanted !== 'ignored'))
-  if (underHa && (policy === 'migrate' || policy === 'failover')) {
-    throw new Refused('update-ha-policy', { name: underHa.name, guest: vmidOfSid(underHa.sid), policy })
+
+  const stayingHaGuest = stays.find(({ sid }) =>
+    managed.some((resource) => resource.sid === sid && resource.wanted !== 'ignored'),
+  )
+  if (stayingHaGuest && (policy === 'migrate' || policy === 'failover')) {
+    throw new Refused('update-ha-policy', { name: stayingHaGuest.name, guest: vmidOfSid(stayingHaGuest.sid), policy })
   }
 }
 
-function lineOf({ node, local, shutdown, reboot, root }: Args): string {
-  const parts = [
-    node,
-    local && 'local:true',
-    shutdown && 'shutdown:true',
-    !reboot && 'reboot:false',
-    !root && 'root:false',
-  ]
-  return ['node update', ...parts.filter(Boolean)].join(' ')
+function formatUpdateCommand({ node, local, shutdown, reboot, root }: Args): string {
+  const parts = ['node update']
+  if (node) parts.push(node)
+  if (local) parts.push('local:true')
+  if (shutdown) parts.push('shutdown:true')
+  if (!reboot) parts.push('reboot:false')
+  if (!root) parts.push('root:false')
+  return parts.join(' ')
 }

@@ -75,23 +75,26 @@ export default defineCommand({
   examples: [{ say: 'node wake pve3', refuses: 'host-is-on' }],
   async plan({ args, proxmox, cluster, say, services, signal }) {
     const { nodes } = await readResources(proxmox, signal)
-    const found = findAnyNode(nodes, args.node, cluster)
-    const node = found.name
-    if (found.status === 'online') throw new Refused('host-is-on', { node })
-    const by = nodes.find(({ status }) => status === 'online')?.name
-    if (by === undefined) throw new Refused('nobody-wakes', { node })
+    const target = findAnyNode(nodes, args.node, cluster)
+    const node = target.name
+    if (target.status === 'online') throw new Refused('host-is-on', { node })
+
+    const sender = nodes.find(({ status }) => status === 'online')?.name
+    if (sender === undefined) throw new Refused('nobody-wakes', { node })
+
     const means = services.drills.means(node)
-    const plan = { title: say('title', { node }), node: by }
+    const plan = { title: say('title', { node }), node: sender }
     if (!hasPowerDevice(means)) {
       // An address may have been added in a shell since the node was last read.
       const isManual = (await services.drills.listManualPowerNodes(cluster)).includes(node)
       return run(nodeWake.job({ node }), {
         ...plan,
         obstacle: isManual ? new Refused('power-on-by-hand', { node }) : undefined,
-        shows: [{ name: say('by'), value: by }],
-        explain: { shell: [`pvesh create /nodes/${node}/wakeonlan   # ${by}`], clicks: [say('click', { node })] },
+        shows: [{ name: say('by'), value: sender }],
+        explain: { shell: [`pvesh create /nodes/${node}/wakeonlan   # ${sender}`], clicks: [say('click', { node })] },
       })
     }
+
     const device = means.restore === 'redfish' ? redfish : webhook
     return run(nodeWake.job({ node }), {
       ...plan,

@@ -28,10 +28,9 @@ export default defineWorker({
     },
   },
   async run({ payload: { node, oldEndSeconds }, proxmox, job, step, effect, follow, say }) {
-    await follow(
-      'renew',
-      await effect('renew', { node, types: ['acmerenew'], send: () => proxmox.renewCertificate(node) }),
-    )
+    const task = await effect('renew', { node, types: ['acmerenew'], send: () => proxmox.renewCertificate(node) })
+    await follow('renew', task)
+
     return step('check', async () => {
       const endSeconds = await readProxyCertificateEnd(proxmox, node)
       if (endSeconds === undefined || endSeconds === oldEndSeconds)

@@ -62,15 +62,17 @@ export default defineWorker({
   async run(context) {
     const { proxmox, job, drains, step, change, say, expectChanges } = context
     const { node, moves, failbacks } = context.payload
+
     // This comes first, so that no new guest arrives meanwhile and a drain that ends halfway can be reversed.
     await step('mark', async () => {
-      const before = (await drains.list(job.cluster)).find((drain) => drain.node === node)
+      const earlierDrain = (await drains.list(job.cluster)).find((drain) => drain.node === node)
       const seenAtSeconds = await proxmox.nodeTime(node)
-      const earlier = (before?.guests ?? []).filter(({ sid }) => !moves.some((move) => move.sid === sid))
-      const guests = [...earlier, ...moves.map(({ sid, name }) => ({ sid, name, seenAtSeconds }))]
-      await drains.save(job.cluster, { node, drainedAtMs: before?.drainedAtMs ?? Date.now(), guests })
+      const earlierGuests = (earlierDrain?.guests ?? []).filter(({ sid }) => !moves.some((move) => move.sid === sid))
+      const guests = [...earlierGuests, ...moves.map(({ sid, name }) => ({ sid, name, seenAtSeconds }))]
+      await drains.save(job.cluster, { node, drainedAtMs: earlierDrain?.drainedAtMs ?? Date.now(), guests })
     })
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
+
     for (const [i, place] of failbacks.entries()) {
       const disable = {
         call: `PUT /cluster/ha/${place.what}s/${place.id}`,
@@ -83,14 +85,14 @@ export default defineWorker({
       }
       await change('failbacks', disable, i + 1)
     }
-    const failures = await moveGuests(
-      context,
-      moves.map((move) => ({ ...move, source: node })),
-    )
+
+    const movesFromNode = moves.map((move) => ({ ...move, source: node }))
+    const failures = await moveGuests(context, movesFromNode)
+
     return step('check', async () => {
       const left = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
-      const sids = left.map(sidOf)
-      const moved = moves.filter(({ sid }) => !sids.includes(sid)).length
+      const leftSids = left.map(sidOf)
+      const moved = moves.filter(({ sid }) => !leftSids.includes(sid)).length
       const warnings = left.map((guest) => {
         const sid = sidOf(guest)
         return say('left', { name: guest.name, sid, why: failures.get(sid) ?? say('still') })

@@ -77,23 +77,25 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, drills, step, until, say, signal } = context
     const { node, target, guests } = payload
+
     // A guest that HA is told to ignore stays in its manager's state until the next round, and would stay frozen there.
-    const hasHaLetGo = async (): Promise<true | undefined> => {
+    const hasHaReleasedGuests = async (): Promise<true | undefined> => {
       const { services } = await proxmox.managerStatus({ avoid: [node] })
       return guests.every((guest) => !(sidOf(guest) in services)) || undefined
     }
     await step('check', async () => {
-      await until(hasHaLetGo, { everyMs: 1000, withinMs: haRoundsWithinMs })
+      await until(hasHaReleasedGuests, { everyMs: 1000, withinMs: haRoundsWithinMs })
       await refuseIfPowered(drills, [node])
     })
 
     let moved: typeof guests = []
     const haveAllMoved = async (): Promise<true | undefined> => {
-      const now = await proxmox.resources({ avoid: [node] }).catch(() => undefined)
-      if (!now) return undefined
-      moved = guests.filter(({ vmid }) => now.guests.some((one) => one.vmid === vmid && one.node === target))
+      const current = await proxmox.resources({ avoid: [node] }).catch(() => undefined)
+      if (!current) return undefined
+
+      moved = guests.filter(({ vmid }) => current.guests.some((guest) => guest.vmid === vmid && guest.node === target))
       if (moved.length === guests.length) return true
-      if (now.nodes.some(({ name, status }) => name === node && status !== 'offline'))
+      if (current.nodes.some(({ name, status }) => name === node && status !== 'offline'))
         throw new Refused('node-returned', { node })
       return undefined
     }
@@ -103,19 +105,18 @@ export default defineWorker({
       return moved
     })
     if (arrived.length === 0) throw new Refused('not-rescued', { node, target })
+
     return step('verify', async () => {
-      const read = await requestEach(arrived, async (guest) => ({
+      const configuredGuests = await requestEach(arrived, async (guest) => ({
         guest,
         config: await proxmox.guestConfig({ ...guest, node: target }),
       }))
-      const facts = await readStartFacts(
-        proxmox,
-        read.map(({ config }) => config),
-        signal,
-      )
-      const ignored = (await proxmox.haResources()).filter(({ state }) => state === 'ignored').map(({ sid }) => sid)
+      const configs = configuredGuests.map(({ config }) => config)
+      const facts = await readStartFacts(proxmox, configs, signal)
+      const ignoredSids = (await proxmox.haResources()).filter(({ state }) => state === 'ignored').map(({ sid }) => sid)
+
       const card: Required<Pick<Outcome, 'fields' | 'warnings' | 'actions'>> = { fields: [], warnings: [], actions: [] }
-      for (const { guest, config } of read) {
+      for (const { guest, config } of configuredGuests) {
         const name = config.name ?? config.hostname ?? String(guest.vmid)
         const title = guestTitle({ ...guest, name })
         const blockers = findStartBlockers({ ...guest, node }, config, facts, [target])
@@ -123,19 +124,21 @@ export default defineWorker({
           .filter(({ code }) => code !== 'ha-template')
           .map(({ values }) => values.key)
           .join(', ')
+
         if (keys !== '') {
           card.warnings.push(say('blocked', { guest: title, target, keys, line: moveConfigLine(guest, target, node) }))
         } else if (blockers.length > 0) {
           card.fields.push({ name: title, value: say('template') })
         } else {
-          const isIgnoredByHa = ignored.includes(sidOf(guest))
+          const isIgnoredByHa = ignoredSids.includes(sidOf(guest))
           const startLine = `${guest.kind === 'qemu' ? 'vm' : 'ct'} start ${guest.vmid}`
           const line = isIgnoredByHa ? `ha set ${guest.vmid} state:started` : startLine
           card.fields.push({ name: title, value: say(isIgnoredByHa ? 'readyForHa' : 'ready', { line }) })
           if (card.actions.length < maxButtonCount) card.actions.push(commandButton(line, say('start', { name })))
         }
       }
-      const leftVmids = guests.map(({ vmid }) => vmid).filter((vmid) => !arrived.some((one) => one.vmid === vmid))
+
+      const leftVmids = guests.map(({ vmid }) => vmid).filter((vmid) => !arrived.some((guest) => guest.vmid === vmid))
       if (leftVmids.length > 0) card.warnings.push(say('left', { node, vmids: leftVmids.join(', ') }))
       return { ...card, values: { node, target, movedCount: arrived.length, count: guests.length } }
     })

@@ -37,13 +37,9 @@ export default defineWorker({
       done: 'Ajustes del nodo {node} cambiados',
     },
   },
-  async run({
-    payload: { node, wakeonlan, repository, cephRepositories = [], disable },
-    proxmox,
-    change,
-    drills,
-    job,
-  }) {
+  async run({ payload, proxmox, change, drills, job }) {
+    const { node, wakeonlan, repository, cephRepositories = [], disable } = payload
+
     if (wakeonlan) {
       await change('wake', {
         call: `PUT /nodes/${node}/config`,
@@ -52,18 +48,21 @@ export default defineWorker({
       })
       await drills.noteWakeAddress(job.cluster, node, wakeonlan)
     }
+
     const handles = repository ? [repository, ...cephRepositories] : []
     for (const [i, handle] of handles.entries()) {
-      const isDone = async () => (await proxmox.repositories(node)).some((one) => one.handle === handle && one.on)
+      const isDone = async () => (await proxmox.repositories(node)).some((entry) => entry.handle === handle && entry.on)
       const send = () => proxmox.addRepository(node, handle)
       await change('enable', { call: `PUT /nodes/${node}/apt/repositories`, isDone, send }, i + 1)
     }
+
     for (const [i, { path, index }] of disable.entries()) {
       const isDone = async () =>
-        !(await proxmox.enterpriseRepositories(node)).some((one) => one.path === path && one.index === index)
+        !(await proxmox.enterpriseRepositories(node)).some((entry) => entry.path === path && entry.index === index)
       const send = () => proxmox.disableRepository(node, path, index)
       await change('disable', { call: `POST /nodes/${node}/apt/repositories`, id: path, isDone, send }, i + 1)
     }
+
     return { values: { node } }
   },
 })

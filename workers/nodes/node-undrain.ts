@@ -72,6 +72,7 @@ export default defineWorker({
     const { proxmox, job, drains, change, step, say, expectChanges } = context
     const { node, failbacks, moves = [] } = context.payload
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
+
     for (const [i, place] of failbacks.entries()) {
       const { what, id } = place
       const enable = {
@@ -89,13 +90,16 @@ export default defineWorker({
       }
       await change('restore', enable, i + 1)
     }
+
     const failures = await moveGuests(context, moves)
+
     return step('check', async () => {
-      const present = (await proxmox.resources()).guests.filter((guest) => guest.node === node).map(sidOf)
+      const presentSids = (await proxmox.resources()).guests.filter((guest) => guest.node === node).map(sidOf)
       await drains.delete(job.cluster, node)
-      const returned = moves.filter(({ sid }) => present.includes(sid)).map(({ name }) => name)
+
+      const returned = moves.filter(({ sid }) => presentSids.includes(sid)).map(({ name }) => name)
       const warnings = moves
-        .filter(({ sid }) => !present.includes(sid))
+        .filter(({ sid }) => !presentSids.includes(sid))
         .map(({ name, sid }) =>
           say('away', { name, sid, node, guest: vmidOfSid(sid), why: failures.get(sid) ?? say('elsewhere') }),
         )

@@ -17,7 +17,7 @@ import undrain from './node-undrain.ts'
 const maxTableRows = 20
 
 /**
- * Updates nodes one after the other, and fails at the first surprise. The next job finds in the cluster what is left to do.
+ * Updates nodes one after the other, and fails at the first unexpected result. The next job finds in the cluster what is left to do.
  * It locks no guests, since that would block all of them for hours: each drain is planned right before it runs.
  */
 const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
@@ -35,6 +35,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
   text: updateTexts,
   async run(context) {
     const { payload, shows, say } = context
+
     // All nodes are read first, so that a broken repository does not leave the cluster with mixed versions.
     const pending: NodeWork[] = []
     for (const [i, node] of payload.nodes.entries()) {
@@ -44,35 +45,39 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
       const value = say(hasWork ? 'notStarted' : 'upToDate', { count: work.packages.length })
       await shows([{ name: node, value, tone: hasWork ? 'off' : 'good' }])
     }
+
     const results: NodeResult[] = []
     // This takes the place of the plan's list of steps: each node's own line now says where it stands.
-    const showCount = (): Promise<void> => {
+    const showProgress = (): Promise<void> => {
       const value =
         pending.length === 0 ? say('upToDate') : say('nodesDone', { done: results.length, count: pending.length })
       return shows([asDetail({ name: say('nodeByNode'), value })])
     }
-    await showCount()
+
+    await showProgress()
     for (const work of pending) {
       results.push(await updateNode(context, work))
-      await showCount()
+      await showProgress()
     }
     return summarize(context, results)
   },
   cleanUp: cleanUpNoout,
   async leftovers({ payload, job, proxmox, results, say }) {
-    const rebooting = findOpenCommand(results)?.node
+    const rebootingNode = findOpenCommand(results)?.node
     const { nodes, guests } = await withCurrentGuests(proxmox)
       .resources()
       .catch((error: unknown) => {
         // A single node answers nothing while it reboots, and the card must still say so.
-        if (rebooting === undefined) throw error
+        if (rebootingNode === undefined) throw error
         return { nodes: [], guests: [] }
       })
-    const offline = nodes.filter(({ name, status }) => status === 'offline' && name !== rebooting)
-    const nodeLines = offline.map(({ name }) => say('leftOffline', { node: name }))
-    if (rebooting !== undefined) nodeLines.unshift(await describePresence(proxmox, rebooting, results, job.language))
 
-    // These are the first step of a drain, and the step that ends an undrain.
+    const offline = nodes.filter(({ name, status }) => status === 'offline' && name !== rebootingNode)
+    const nodeLines = offline.map(({ name }) => say('leftOffline', { node: name }))
+    if (rebootingNode !== undefined)
+      nodeLines.unshift(await describePresence(proxmox, rebootingNode, results, job.language))
+
+    // `mark` is the first step of a drain, and `check` is the step that ends an undrain.
     const hasStep = (node: string, phase: 'drain' | 'undrain', step: string): boolean =>
       `${partNumber(payload.nodes, node, phase)}/${step}` in results
     const drained = payload.nodes.filter((node) => hasStep(node, 'drain', 'mark') && !hasStep(node, 'undrain', 'check'))
@@ -105,13 +110,16 @@ async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeR
 
 function summarize({ say }: UpdateContext, results: readonly NodeResult[]): Outcome {
   if (results.length === 0) return { values: { result: say('nothingToDo') } }
+
   const outcome = {
     values: { result: say('updated', { count: results.length }) },
     warnings: results.flatMap(({ warnings }) => warnings),
   }
+
   const rank = ({ downtimeMs }: Downtime): number => (downtimeMs === 'unknown' ? Number.MAX_SAFE_INTEGER : downtimeMs)
   const downtimes = results.flatMap((result) => result.downtimes).sort((a, b) => rank(b) - rank(a))
   if (downtimes.length === 0) return outcome
+
   const rows = downtimes
     .slice(0, maxTableRows)
     .map(({ name, sid, downtimeMs }) => [

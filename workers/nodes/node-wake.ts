@@ -68,20 +68,24 @@ export default defineWorker({
   },
   async run({ payload: { node }, proxmox, drills, change, step, until, shows, say, words }) {
     const means = drills.means(node)
-    const device = hasPowerDevice(means)
-    if (means.restore === 'redfish' && (await step('send', () => drills.readPower(node), 2)) === 'on') {
-      await shows([{ name: 'BMC', value: say('wasOn', { node }) }])
+    const hasDevice = hasPowerDevice(means)
+
+    if (means.restore === 'redfish') {
+      const powerState = await step('send', () => drills.readPower(node), 2)
+      if (powerState === 'on') await shows([{ name: 'BMC', value: say('wasOn', { node }) }])
     }
+
     await change('send', {
-      call: device ? `power ${node} on` : `POST /nodes/${node}/wakeonlan`,
+      call: hasDevice ? `power ${node} on` : `POST /nodes/${node}/wakeonlan`,
       id: node,
       isDone: async () => (await readNodeState(proxmox, node)).online,
       async send() {
-        if (device) {
+        if (hasDevice) {
           return drills.power(node, 'on').catch((error: unknown) => {
             throw new Refused('power-device', { node, why: describeDeviceError(error, words) })
           })
         }
+
         await proxmox.wakeHost(node, { avoid: [node] }).catch(async (error: unknown) => {
           if (!/no wake on lan mac/i.test(String(error))) throw error
           if (means.restore !== 'lab') throw new Refused('no-wake-address', { node })
@@ -92,18 +96,20 @@ export default defineWorker({
       },
       showsWithinMs: 1000,
     })
+
     return step('back', async () => {
-      const look = async () => {
+      const findOnlineState = async () => {
         const state = await readNodeState(proxmox, node)
         // One node may be too few for quorum. Then it is back once another member sees it.
         return state.online && (state.quorate || state.seenBy !== node) ? state : undefined
       }
-      const back = await until(look, { everyMs: 2000, withinMs: backWithinMs })
-      if (!back && (await readNodeState(proxmox, node)).lacksApi) throw new Refused('node-without-api', { node })
-      if (!back) throw new Refused('not-woken', { node })
+
+      const onlineState = await until(findOnlineState, { everyMs: 2000, withinMs: backWithinMs })
+      if (!onlineState && (await readNodeState(proxmox, node)).lacksApi) throw new Refused('node-without-api', { node })
+      if (!onlineState) throw new Refused('not-woken', { node })
       return {
-        values: { node, votes: back.votes, expected: back.expected },
-        warnings: back.quorate ? [] : [say('noQuorum')],
+        values: { node, votes: onlineState.votes, expected: onlineState.expected },
+        warnings: onlineState.quorate ? [] : [say('noQuorum')],
       }
     })
   },

@@ -8,24 +8,18 @@ interface Question {
   names: readonly string[]
 }
 
-/** In a worker that may log in on hosts: measures them for the processes that may not. */
-export function answerHostMeasurements({
-  look,
-  log,
-  ...installation
-}: Installation & {
+type MeasuringWorker = Installation & {
   look(cluster: string, names: readonly string[]): Promise<HostMeasurements>
   log: { warn(about: object, text: string): void }
-}): { close(): Promise<void> } {
-  return answerQuestions<Question, HostMeasurements>(
-    topic,
-    installation,
-    ({ cluster, names }) => look(cluster, names),
-    {
-      concurrency: 4,
-      onError: (error) => log.warn({ error: error.message }, 'host looks'),
-    },
-  )
+}
+
+/** Runs in a worker that may log in on hosts, and measures them for the processes that may not. */
+export function answerHostMeasurements({ look, log, ...installation }: MeasuringWorker): { close(): Promise<void> } {
+  const measure = ({ cluster, names }: Question): Promise<HostMeasurements> => look(cluster, names)
+  return answerQuestions<Question, HostMeasurements>(topic, installation, measure, {
+    concurrency: 4,
+    onError: (error) => log.warn({ error: error.message }, 'host looks'),
+  })
 }
 
 /** Measures hosts that are not in a cluster yet, by way of a worker that may log in on them. */

@@ -6,11 +6,13 @@ import { findNode, readResources } from '../../core/guests/find.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { reads } from '../../core/needs.ts'
+import type { Words } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import { lossFields, requireSafeLoss } from '../ceph/loss.ts'
 import { lossRefusals } from '../ceph/texts.ts'
 import { describePrediction } from '../guests/prediction.ts'
 import { hasNoTarget, readNodeStop } from '../ha/node-stop.ts'
+import type { Impact, Prediction } from '../ha/prediction/impact.ts'
 import { outcomeTones } from '../ha/prediction/impact-card.ts'
 import { describeQuorum } from '../ha/prediction/outlook.ts'
 import { hasLoweredVotes } from '../ha/prediction/quorum-outcome.ts'
@@ -54,60 +56,52 @@ export function nodePowerCommand(
       const otherNodes = nodes
         .filter(({ name, status }) => name !== node && status === 'online')
         .map(({ name }) => name)
-      const [{ site: look, impact, cephLoss, objections }, wakeAddress] = await Promise.all([
+
+      const [{ site, impact, cephLoss, objections }, wakeAddress] = await Promise.all([
         readNodeStop(proxmox, { node, kind: action }, signal),
         proxmox.wakeAddress(node, { signal }).catch(() => undefined),
       ])
       if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, asker.language)
 
-      const { before, after, predictions } = impact
-      const address = look.status.members.find(({ name }) => name === node)?.ip
+      const { after, predictions } = impact
+      const address = site.status.members.find(({ name }) => name === node)?.ip
       const ownServices = address === undefined ? [] : await services.doctor.ownServicesAt([address])
       const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.drills.means(node))
-      const isInCluster = look.status.cluster !== undefined
-      const policy = look.options?.shutdownPolicy ?? 'conditional'
+      const isInCluster = site.status.cluster !== undefined
+      const policy = site.options?.shutdownPolicy ?? 'conditional'
 
-      const managed = new Set(look.ha.managed.map(({ sid }) => sid))
+      const managedSids = new Set(site.ha.managed.map(({ sid }) => sid))
       const isRunning = (sid: string) =>
-        look.ha.guests.some((guest) => sid.endsWith(`:${guest.vmid}`) && guest.status !== 'stopped')
-      const stopped = predictions.filter(({ sid }) => !managed.has(sid) && isRunning(sid))
-      const votes = { before: before.present, after: after.present, needed: after.needed, expected: after.expected }
-      const votesField: Field = { name: power.votes, value: fill(power.votesLowered, votes), tone: 'warning' }
-      if (!hasLoweredVotes(before)) {
-        votesField.value = fill(power.votesAre, votes)
-        votesField.short = describeQuorum(after, words)
-        if (!after.quorate) votesField.tone = 'bad'
-        else if (after.margin) votesField.tone = 'good'
-      }
-      const quorum = [
-        votesField,
+        site.ha.guests.some((guest) => sid.endsWith(`:${guest.vmid}`) && guest.status !== 'stopped')
+      const stoppedWithoutHa = predictions.filter(({ sid }) => !managedSids.has(sid) && isRunning(sid))
+
+      const quorumFields = [
+        describeVotes(impact, words),
         asDetail({ name: power.policy, value: `${policy}: ${words.ha.policies[policy][action]}` }),
       ]
-      const outcomes = predictions.flatMap((prediction) => {
-        const [then, why] = describePrediction(prediction, words)
-        const name = `${prediction.name} (${prediction.sid})`
-        return managed.has(prediction.sid)
-          ? [{ name, value: `${then} (${why})`, tone: outcomeTones[prediction.outcome] }]
-          : []
-      })
-      const stranded = { node, guests: listGuests(predictions.filter(hasNoTarget)) }
-      const strandedText = predictions.some(({ blocksShutdown }) => blocksShutdown) ? power.hangs : power.noTarget
+      const guestFields = predictions
+        .filter(({ sid }) => managedSids.has(sid))
+        .map((prediction) => describeOutcome(prediction, words))
+
       const losesQuorum = objections.includes('quorum-lost') || objections.includes('only-node')
-      const warnings: [boolean, string][] = [
-        [!isInCluster, power.lone],
-        [isInCluster && losesQuorum, power.quorumLost],
-        [objections.includes('quorum-unknown'), power.quorumUnknown],
-        [objections.includes('ha-no-target'), fill(strandedText, stranded)],
-        [isInCluster && after.quorate && after.margin === 0, power.lastMargin],
-        [stopped.length > 0, fill(power.outside, { guests: listGuests(stopped) })],
-        [ownServices.length > 0, fill(power.lives, { what: ownServices.join(', ') })],
-        [action === 'shutdown' && isInCluster && !canPowerOn, fill(power.noWake, { node })],
-      ]
+      const usesLastSpareVote = after.quorate && after.margin === 0
+      const staysOff = action === 'shutdown' && !canPowerOn
+
+      const warnings: string[] = []
+      if (!isInCluster) warnings.push(power.lone)
+      if (isInCluster && losesQuorum) warnings.push(power.quorumLost)
+      if (objections.includes('quorum-unknown')) warnings.push(power.quorumUnknown)
+      if (objections.includes('ha-no-target')) warnings.push(warnOfStrandedGuests(node, predictions, words))
+      if (isInCluster && usesLastSpareVote) warnings.push(power.lastMargin)
+      if (stoppedWithoutHa.length > 0) warnings.push(fill(power.outside, { guests: listGuests(stoppedWithoutHa) }))
+      if (ownServices.length > 0) warnings.push(fill(power.lives, { what: ownServices.join(', ') }))
+      if (isInCluster && staysOff) warnings.push(fill(power.noWake, { node }))
+
       return run(worker.job({ node, action, lone: otherNodes.length === 0 }), {
         title: fill(power.titles[action], { node }),
         node: otherNodes[0] ?? node,
-        shows: isInCluster ? [...quorum, ...lossFields(cephLoss, asker.language), ...outcomes] : outcomes,
-        warnings: warnings.flatMap(([applies, text]) => (applies ? [text] : [])),
+        shows: isInCluster ? [...quorumFields, ...lossFields(cephLoss, asker.language), ...guestFields] : guestFields,
+        warnings,
         explain: {
           shell: [`pvesh create /nodes/${node}/status --command ${action}`],
           clicks: [fill(power.clickSelect, { node }), power.click[action]],
@@ -116,4 +110,32 @@ export function nodePowerCommand(
       })
     },
   })
+}
+
+function describeVotes({ before, after }: Impact, words: Words): Field {
+  const { power } = words.hosts
+  const votes = { before: before.present, after: after.present, needed: after.needed, expected: after.expected }
+  const field: Field = { name: power.votes, value: fill(power.votesLowered, votes), tone: 'warning' }
+  if (hasLoweredVotes(before)) return field
+
+  field.value = fill(power.votesAre, votes)
+  field.short = describeQuorum(after, words)
+  if (!after.quorate) field.tone = 'bad'
+  else if (after.margin) field.tone = 'good'
+  return field
+}
+
+function describeOutcome(prediction: Prediction, words: Words): Field {
+  const [outcome, reason] = describePrediction(prediction, words)
+  return {
+    name: `${prediction.name} (${prediction.sid})`,
+    value: `${outcome} (${reason})`,
+    tone: outcomeTones[prediction.outcome],
+  }
+}
+
+function warnOfStrandedGuests(node: string, predictions: readonly Prediction[], words: Words): string {
+  const { power } = words.hosts
+  const text = predictions.some(({ blocksShutdown }) => blocksShutdown) ? power.hangs : power.noTarget
+  return fill(text, { node, guests: listGuests(predictions.filter(hasNoTarget)) })
 }

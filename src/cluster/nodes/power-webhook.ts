@@ -23,6 +23,7 @@ export async function postCommand(address: string, command: object): Promise<voi
     url.username = ''
     url.password = ''
   }
+
   const signal = AbortSignal.timeout(deviceTimeoutMs)
   const response = await fetch(url, {
     method: 'POST',
@@ -33,17 +34,19 @@ export async function postCommand(address: string, command: object): Promise<voi
   }).catch(() => {
     throw new PowerDeviceError('unreachable')
   })
+
   await response.body?.cancel()
   if (!response.ok) throw errorOfStatus(response.status)
 }
 
-/** No request is sent, because a simple adapter may switch on any. */
+/** No request is sent, because a simple adapter may switch the power on any request. */
 async function testConnection({ protocol, hostname, port }: URL): Promise<void> {
   const host = hostname.replace(/^\[|\]$/g, '')
   const isTls = protocol === 'https:'
   const socket = isTls
     ? connectTls({ host, port: Number(port || 443), servername: isIP(host) ? '' : host })
     : connect({ host, port: Number(port || 80) })
+
   try {
     await once(socket, isTls ? 'secureConnect' : 'connect', { signal: AbortSignal.timeout(deviceTimeoutMs) })
   } catch {

@@ -37,9 +37,9 @@ export function answerFile(
   if (release.major < 8 || (release.major === 8 && release.minor < 3)) {
     throw new Refused('installer-too-old', { release: `${release.major}.${release.minor}`, oldest: '8.3' })
   }
-  const { fqdn, keyboard, country, timezone, mailto, passwordHash, filesystem, disk, cidr, gateway, dns, mac } = install
-  const [fs, raid] = filesystem.split('-') as [string, string | undefined]
-  const answer = inRelease(release, {
+
+  const { fqdn, keyboard, country, timezone, mailto, passwordHash } = install
+  const answer = spellKeysFor(release, {
     global: {
       keyboard,
       country,
@@ -49,35 +49,48 @@ export function answerFile(
       'root-password-hashed': passwordHash.reveal(),
       'reboot-on-error': false,
     },
-    network:
-      cidr === undefined
-        ? { source: 'from-dhcp' }
-        : { source: 'from-answer', cidr, gateway, dns, filter: { ID_NET_NAME_MAC: `*${mac.replaceAll(':', '')}` } },
-    'disk-setup': {
-      filesystem: fs,
-      filter: 'serial' in disk ? { ID_SERIAL_SHORT: disk.serial } : { ID_WWN: disk.wwn },
-      'filter-match': 'all',
-      ...(raid === undefined ? {} : { [fs]: { raid } }),
-    },
-    'post-installation-webhook': {
-      url: reportTo.url,
-      ...(reportTo.fingerprint === undefined ? {} : { 'cert-fingerprint': reportTo.fingerprint }),
-    },
+    network: buildNetworkSection(install),
+    'disk-setup': buildDiskSection(install),
+    'post-installation-webhook': buildWebhookSection(reportTo),
   })
-  const fits = answerSchema(release).safeParse(answer)
-  if (fits.success) return stringify(answer)
-  const [issue] = fits.error.issues
-  // Only the key: the value may be the password hash.
+
+  const validation = answerSchema(release).safeParse(answer)
+  if (validation.success) return stringify(answer)
+
+  // The refusal names only the key, because the value may be the password hash.
+  const [issue] = validation.error.issues
   throw new Refused('answer-misfit', { place: issue?.path.join('.') || (issue?.message ?? '') })
 }
 
-const inRelease = (release: Release, sections: Record<string, Record<string, unknown>>) =>
-  Object.fromEntries(
-    Object.entries(sections).map(([name, keys]) => [
-      name,
-      Object.fromEntries(Object.entries(keys).map(([key, value]) => [keyFor(key, release), value])),
-    ]),
-  )
+type Section = Record<string, unknown>
+
+function buildNetworkSection({ cidr, gateway, dns, mac }: Install): Section {
+  if (cidr === undefined) return { source: 'from-dhcp' }
+  return { source: 'from-answer', cidr, gateway, dns, filter: { ID_NET_NAME_MAC: `*${mac.replaceAll(':', '')}` } }
+}
+
+function buildDiskSection({ filesystem, disk }: Install): Section {
+  const [type, raid] = filesystem.split('-') as [string, string | undefined]
+  const section: Section = {
+    filesystem: type,
+    filter: 'serial' in disk ? { ID_SERIAL_SHORT: disk.serial } : { ID_WWN: disk.wwn },
+    'filter-match': 'all',
+  }
+  if (raid !== undefined) section[type] = { raid }
+  return section
+}
+
+function buildWebhookSection({ url, fingerprint }: ReportTarget): Section {
+  const section: Section = { url }
+  if (fingerprint !== undefined) section['cert-fingerprint'] = fingerprint
+  return section
+}
+
+function spellKeysFor(release: Release, sections: Record<string, Section>): Record<string, Section> {
+  const spellSection = (section: Section): Section =>
+    Object.fromEntries(Object.entries(section).map(([key, value]) => [keyFor(key, release), value]))
+  return Object.fromEntries(Object.entries(sections).map(([name, section]) => [name, spellSection(section)]))
+}
 
 /** A release of Proxmox VE. */
 export interface Release {

@@ -22,7 +22,7 @@ export interface InstallPorts {
   log: { error(about: object, text: string): void }
 }
 
-const mostBytes = 256 * 1024
+const maxBodyBytes = 256 * 1024
 
 /**
  * The HTTP endpoints that Proxmox's installer calls: one for the answer file, one for its report. Without an open
@@ -30,24 +30,30 @@ const mostBytes = 256 * 1024
  */
 export function installListener({ ask, installed, log }: InstallPorts): Hono {
   const app = new Hono()
-  app.use('*', bodyLimit({ maxSize: mostBytes, onError: (c) => c.body(null, 413) }))
+  app.use('*', bodyLimit({ maxSize: maxBodyBytes, onError: (c) => c.body(null, 413) }))
+
   app.post('/answer/:token', async (c) => {
     const machine = readMachine(await c.req.json().catch(() => undefined))
     if (!machine) return c.body(null, 400)
+
     const result = await ask(c.req.param('token'), machine, clientAddress(c))
     if ('answer' in result) {
       return c.body(result.answer, 200, { 'content-type': 'application/toml', 'cache-control': 'no-store' })
     }
     return c.body(null, result.refused === 'no-window' ? 404 : 403)
   })
+
   app.post('/installed/:token', async (c) => {
     const machine = readMachine(await c.req.json().catch(() => undefined))
     if (!machine) return c.body(null, 400)
-    return c.body(null, (await installed(c.req.param('token'), machine, machine.address)) ? 200 : 404)
+
+    const wasExpected = await installed(c.req.param('token'), machine, machine.address)
+    return c.body(null, wasExpected ? 200 : 404)
   })
+
   app.notFound((c) => c.body(null, 404))
   app.onError((error, c) => {
-    // Without the path, which contains the token.
+    // The path is not logged, because it contains the token.
     log.error({ error: error.name }, 'an installer could not be answered')
     return c.body(null, 503)
   })
@@ -77,16 +83,17 @@ const messageSchema = z
   })
   .and(z.union([z.object({ network_interfaces: cards }), z.object({ 'network-interfaces': cards })]))
 
-/** Undefined for a message that no installer sends. `address`: that of the management interface. */
+/** Parses an installer's message, and ignores any other. `address` is that of the management interface. */
 function readMachine(json: unknown): (Machine & { address: string | undefined }) | undefined {
   const { data } = messageSchema.safeParse(json)
   if (!data) return undefined
-  const found = 'network_interfaces' in data ? data.network_interfaces : data['network-interfaces']
+
+  const interfaces = 'network_interfaces' in data ? data.network_interfaces : data['network-interfaces']
   const [, major, minor] = /^(\d{1,3})\.(\d{1,3})/.exec(data.iso?.release ?? '') ?? []
   return {
     serial: data.dmi.system.serial.trim().slice(0, 128),
-    macs: found.slice(0, 64).map(({ mac }) => mac),
+    macs: interfaces.slice(0, 64).map(({ mac }) => mac),
     release: major === undefined ? undefined : { major: Number(major), minor: Number(minor) },
-    address: found.find((card) => card['is-management'])?.address,
+    address: interfaces.find((card) => card['is-management'])?.address,
   }
 }

@@ -6,7 +6,8 @@ import type { Window } from './install.ts'
 const installedWithinMs = 6 * 3600_000
 
 /**
- * KEYS served window. True for the first request only. The window is extended until the host reports its installation.
+ * Returns 1 for the first request only, and extends the window until the host reports its installation.
+ * KEYS: served, window. ARGV: the extension in ms.
  */
 const serveScript = `
 if redis.call('EXISTS', KEYS[2]) == 0 then return 0 end
@@ -14,14 +15,17 @@ if not redis.call('SET', KEYS[1], '1', 'NX', 'PX', ARGV[1]) then return 0 end
 redis.call('PEXPIRE', KEYS[2], ARGV[1])
 return 1`
 
-/** KEYS opened window served refusals; ARGV window ms. A repeated request changes nothing. */
+/**
+ * Opens a window. A repeated request changes nothing.
+ * KEYS: request, window, served, refusals. ARGV: the signed window, its duration in ms, how long the request is remembered in ms.
+ */
 const openScript = `
 if not redis.call('SET', KEYS[1], '1', 'NX', 'PX', ARGV[3]) then return 0 end
 redis.call('DEL', KEYS[3], KEYS[4])
 redis.call('SET', KEYS[2], ARGV[1], 'PX', ARGV[2])
 return 1`
 
-/** KEYS window served. */
+/** KEYS: window, served. */
 const closeScript = `return redis.call('DEL', KEYS[1], KEYS[2])`
 
 /** The token on the installation medium. It is derived from `QUORUM_KEY` and never stored in Redis. */
@@ -40,53 +44,54 @@ export class InstallWindows {
     this.#options = options
   }
 
-  #window = (name: string) => `${this.#options.prefix}:install:${name}`
-  #refusals = (name: string) => `${this.#options.prefix}:install-refused:${name}`
-  #served = (name: string) => `${this.#options.prefix}:install-served:${name}`
+  #windowKey = (name: string) => `${this.#options.prefix}:install:${name}`
+  #refusalsKey = (name: string) => `${this.#options.prefix}:install-refused:${name}`
+  #servedKey = (name: string) => `${this.#options.prefix}:install-served:${name}`
 
   tokenOf = (name: string): string => installToken(this.#options.seal, name)
 
   async open(name: string, window: Window, once: string): Promise<void> {
-    const left = Math.max(1, window.until - this.#options.now())
+    const remainingMs = Math.max(1, window.until - this.#options.now())
     const keys = [
       `${this.#options.prefix}:install-once:${once}`,
-      this.#window(name),
-      this.#served(name),
-      this.#refusals(name),
+      this.#windowKey(name),
+      this.#servedKey(name),
+      this.#refusalsKey(name),
     ]
     const sealed = this.#options.seal.wrap('install window', name, window)
-    await this.#options.redis.eval(openScript, keys.length, ...keys, sealed, left, installedWithinMs)
+    await this.#options.redis.eval(openScript, keys.length, ...keys, sealed, remainingMs, installedWithinMs)
   }
 
   /** Undefined when no window is open and no installation is running. */
   async state(name: string): Promise<State | undefined> {
-    const [raw, served] = await this.#options.redis.mget(this.#window(name), this.#served(name))
+    const [raw, served] = await this.#options.redis.mget(this.#windowKey(name), this.#servedKey(name))
     const window = this.#options.seal.unwrap<Window>('install window', name, raw ?? undefined)
     if (!window) return undefined
+
     const wasServed = served !== null
     return wasServed || window.until > this.#options.now() ? { window, served: wasServed } : undefined
   }
 
   /** True for only one request in each window. */
   async serve(name: string): Promise<boolean> {
-    const done = await this.#options.redis.eval(
+    const reply = await this.#options.redis.eval(
       serveScript,
       2,
-      this.#served(name),
-      this.#window(name),
+      this.#servedKey(name),
+      this.#windowKey(name),
       installedWithinMs,
     )
-    return done === 1
+    return reply === 1
   }
 
   /** Counts a refused request, and returns their number in this window. */
   async refused(name: string): Promise<number> {
-    const key = this.#refusals(name)
+    const key = this.#refusalsKey(name)
     const [[, count] = []] = (await this.#options.redis.multi().incr(key).pexpire(key, installedWithinMs).exec()) ?? []
     return Number(count ?? 1)
   }
 
   async close(name: string): Promise<void> {
-    await this.#options.redis.eval(closeScript, 2, this.#window(name), this.#served(name))
+    await this.#options.redis.eval(closeScript, 2, this.#windowKey(name), this.#servedKey(name))
   }
 }

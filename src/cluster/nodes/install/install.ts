@@ -28,6 +28,7 @@ export interface Installable {
   settings: { [K in keyof InstallSettings]?: InstallSettings[K] | undefined }
 }
 
+/** The time in which a host's installer may fetch its answer file. */
 export interface Window {
   /** Milliseconds since the epoch. */
   until: number

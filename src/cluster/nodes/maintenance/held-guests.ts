@@ -59,7 +59,7 @@ export function findHeldGuests(site: HaSite, node: string): HeldGuest[] {
 function findReason(site: HaSite, { sid, state: requested }: HaResource, node: string): Reason | undefined {
   if (requested === 'ignored') return undefined
 
-  const entry = site.entries.find((one) => one.sid === sid)
+  const entry = site.entries.find((candidate) => candidate.sid === sid)
   const state = entry?.crmState ?? entry?.state
   if (state === 'error') return 'error'
   if (disarmedState(site) !== undefined) return 'disarmed'
@@ -78,7 +78,7 @@ const statesThatFree = (reason: Reason): string[] => (reason === 'error' ? ['dis
 export function describeHeldGuests(held: readonly HeldGuest[], node: string, language: Language): Field[] {
   const words = texts[language]
   return reasons.flatMap((reason) => {
-    const guests = held.filter((one) => one.reason === reason).map(({ guest }) => guest)
+    const guests = held.filter((heldGuest) => heldGuest.reason === reason).map(({ guest }) => guest)
     if (guests.length === 0) return []
 
     const lines = [fill(words[reason].why, { node })]

@@ -37,7 +37,9 @@ export async function moveGuests(context: MoveContext, moves: readonly MoveFromN
     const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }
     const readNode = async (): Promise<string> =>
       (await context.proxmox.resources()).guests.find(({ vmid }) => vmid === guest.vmid)?.node ?? ''
-    if ((await context.step('look', readNode, round)) !== move.source) continue
+    const currentNode = await context.step('look', readNode, round)
+    if (currentNode !== move.source) continue
+
     try {
       if (move.ha) {
         const reason = await migrateByHa(context, move, round)
@@ -61,6 +63,7 @@ async function migrateByHa(
 ): Promise<string | undefined> {
   const { proxmox, change, step, until } = context
   const texts = context.words.hosts.moves
+
   let blockingSids: string[] = []
   const request = {
     call: `POST /cluster/ha/resources/${sid}/migrate`,
@@ -74,19 +77,21 @@ async function migrateByHa(
   }
   await change('move', request, round)
   if (blockingSids.length > 0) return fill(texts.blocked, { sids: blockingSids.join(', ') })
-  const place = () => readHaPlace(proxmox, sid).catch(() => undefined)
-  const hasStarted = async () => (await place())?.heading === target || undefined
-  const hasArrived = async () => {
-    const now = await place()
-    return now && (now.settled || now.state === 'error') ? now : undefined
+
+  const readPlace = () => readHaPlace(proxmox, sid).catch(() => undefined)
+  const hasStarted = async () => (await readPlace())?.heading === target || undefined
+  const findFinalPlace = async () => {
+    const place = await readPlace()
+    return place && (place.settled || place.state === 'error') ? place : undefined
   }
-  const wait = async (): Promise<string | undefined> => {
+
+  const waitForMove = async (): Promise<string | undefined> => {
     if (!(await until(hasStarted, { everyMs: 1000, withinMs: startedWithinMs }))) return texts.dropped
-    const end = await until(hasArrived, { everyMs: 1000, withinMs: movedWithinMs })
+    const end = await until(findFinalPlace, { everyMs: 1000, withinMs: movedWithinMs })
     if (!end) return texts.slow
     return end.node === target ? undefined : fill(texts.failed, { guest: vmidOfSid(sid) })
   }
-  return step('moved', wait, round)
+  return step('moved', waitForMove, round)
 }
 
 /** Where a guest goes and what its users notice. */

@@ -9,14 +9,13 @@ import {
 /** Waits long enough for a bot that restarts. */
 const topic: Topic = { queue: 'membership', freshMs: 5 * 60_000, waitMs: 15_000, checkEveryMs: 200 }
 
-/** In the bot, which holds the chat tokens: tells the other processes who is in which group. */
-export function answerMembership({
-  membership,
-  log,
-  ...installation
-}: Installation & { membership: Membership; log: { warn(about: object, text: string): void } }): {
-  close(): Promise<void>
-} {
+type AnsweringBot = Installation & {
+  membership: Membership
+  log: { warn(about: object, text: string): void }
+}
+
+/** Runs in the bot, which holds the chat tokens, and tells the other processes who is in which chat group. */
+export function answerMembership({ membership, log, ...installation }: AnsweringBot): { close(): Promise<void> } {
   return answerQuestions<Identity, readonly string[]>(topic, installation, (who) => membership.groupsOf(who), {
     concurrency: 20,
     onError: (error) => log.warn({ error: error.message }, 'membership'),

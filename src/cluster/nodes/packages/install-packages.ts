@@ -57,7 +57,8 @@ export async function installByPaste(context: InstallContext, installation: Inst
 export async function installAsRoot(context: InstallContext, installation: Installation): Promise<void> {
   const { node, program, round, isDone, hasEndedWell = isDone } = installation
 
-  // The step stores its results by round: `-round` notes the first visit, `2 * round` is the call, and the one before is the whole.
+  // A step runs once for each round number. `2 * round - 1` is the whole installation, `2 * round` is the call to Proxmox, and
+  // `-round` notes that the job has been here.
   async function install(): Promise<void> {
     // Only a job that comes here again after a crash can meet its own apt, which is probably still at work.
     let aptEndsWithinMs = ownAptEndsWithinMs
