@@ -77,6 +77,7 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, step, say, words } = context
     const { name } = payload
+
     const drivers = payload.drivers ?? (payload.findDrivers ? await step('drivers', findDriversNow) : undefined)
     const params = vmOptions({
       ...payload,
@@ -85,6 +86,7 @@ export default defineWorker({
       storageType: payload.storageType ?? (await readStorageType()),
       bridge: payload.bridge ?? chooseBridge(await proxmox.bridges(payload.node)),
     })
+
     const guest = await createGuest(context, { kind: 'qemu', action: 'create', params })
     if (payload.start) await startNewGuest(context, guest)
     return step('check', () => check(guest))
@@ -102,16 +104,18 @@ export default defineWorker({
     async function check({ vmid, node }: GuestRef) {
       // A VM with a disc inserted cannot start on nodes that lack the storage of the disc.
       const discs = Object.entries({ ide2: payload.iso, ide0: drivers }).filter(([, disc]) => disc)
-      const lines = discs.map(([key]) => `\`/pve vm cdrom ${vmid} eject${discs.length > 1 ? ` drive:${key}` : ''}\``)
+      const ejectCommands = discs.map(
+        ([key]) => `\`/pve vm cdrom ${vmid} eject${discs.length > 1 ? ` drive:${key}` : ''}\``,
+      )
+
+      const fields = payload.start ? [await readStartedState(context, guest)] : []
+      fields.push(...optionalField(say('after'), ejectCommands.join(', ')))
+      fields.push(...(await scheduleExpiry(context, { ...guest, name })))
+
       const lacksDrivers = wantsDrivers(payload.preset) && !drivers
-      const state = payload.start ? [await readStartedState(context, guest)] : []
       return {
         values: { name, vmid, node },
-        fields: [
-          ...state,
-          ...optionalField(say('after'), lines.join(', ')),
-          ...(await scheduleExpiry(context, { ...guest, name })),
-        ],
+        fields,
         actions: [guestButton(payload.start ? 'vm show' : 'vm start', vmid, words)],
         warnings: lacksDrivers ? [say('noDrivers', { node, vmid, url: driversUrl })] : [],
       }

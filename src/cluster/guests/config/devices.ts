@@ -1,3 +1,5 @@
+/** Parses the devices that are passed through to a guest: PCI, USB, serial and parallel ports, and shared folders. */
+
 import type { GuestConfig } from '../../../proxmox/port.ts'
 import { entriesMatching, parseOptions } from './grammar.ts'
 
@@ -21,7 +23,10 @@ function parseDevice(key: string, value: string): Device {
   if (key.startsWith('virtiofs')) {
     return { kind: 'mapped', key, mappingType: 'dir', mapping: parseOptions(value, 'dirid').dirid ?? '' }
   }
+
   const { host = '', mapping } = parseOptions(value, 'host')
   if (mapping !== undefined) return { kind: 'mapped', key, mappingType: key.startsWith('usb') ? 'usb' : 'pci', mapping }
-  return { kind: /^(?:spice|socket)$/i.test(host) ? 'virtual' : 'host', key }
+
+  const isVirtual = /^(?:spice|socket)$/i.test(host)
+  return { kind: isVirtual ? 'virtual' : 'host', key }
 }

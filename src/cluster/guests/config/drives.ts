@@ -1,3 +1,5 @@
+/** Parses the drives in a guest's configuration: disks, mount points, CD-ROM drives and paths of the node. */
+
 import type { GuestConfig } from '../../../proxmox/port.ts'
 import { entriesMatching, isOff, isOn, parseDiskSize, parseOptions, storageOfVolume } from './grammar.ts'
 
@@ -69,18 +71,24 @@ function parseDrive(key: string, value: string): Drive {
   const source = file ?? volume ?? 'none'
   const storage = storageOfVolume(source)
   const drive = { key, options, bytes: parseDiskSize(options.size) }
-  if (storage !== undefined && key.startsWith('unused')) return { ...drive, kind: 'unused', volid: source, storage }
-  if (storage !== undefined && cloudInitVolume.test(source))
-    return { ...drive, kind: 'cloud-init', volid: source, storage }
-  if (options.media === 'cdrom' || ['none', 'cdrom'].includes(source))
-    return { ...drive, kind: 'cdrom', disc: source, storage }
+
+  if (storage !== undefined) {
+    if (key.startsWith('unused')) return { ...drive, kind: 'unused', volid: source, storage }
+    if (cloudInitVolume.test(source)) return { ...drive, kind: 'cloud-init', volid: source, storage }
+  }
+
+  const isCdrom = options.media === 'cdrom' || ['none', 'cdrom'].includes(source)
+  if (isCdrom) return { ...drive, kind: 'cdrom', disc: source, storage }
   if (storage === undefined) return parseHostPath(drive, source)
+
+  // By default a backup leaves out the mount points of a container and includes all other disks.
+  const isBackedUp = key.startsWith('mp') ? isOn(options.backup) : !isOff(options.backup)
   return {
     ...drive,
     kind: firmwareKinds[key] ?? 'disk',
     volid: source,
     storage,
-    isBackedUp: key.startsWith('mp') ? isOn(options.backup) : !isOff(options.backup),
+    isBackedUp,
     allowsReplication: !isOff(options.replicate),
     isMarkedShared: isOn(options.shared),
   }
@@ -90,6 +98,7 @@ function parseHostPath(drive: AnyDrive, path: string): HostPath {
   const { key, options } = drive
   const common = { ...drive, path, isMarkedShared: isOn(options.shared) }
   if (!mountKey.test(key)) return { ...common, kind: 'physical-disk', isBackedUp: !isOff(options.backup) }
+
   // A backup of a container has its root file system and its volumes, whatever `backup` says of other mount points.
   return { ...common, kind: path.startsWith('/dev/') ? 'physical-disk' : 'bind-mount', isBackedUp: key === 'rootfs' }
 }

@@ -5,19 +5,24 @@ import type { GuestConfig } from '../../../proxmox/port.ts'
  * Snapshots and pending changes are left out.
  */
 export function configOfFile(text: string): GuestConfig {
-  const [current = ''] = text.split(/^\[/m)
+  // Each snapshot and the pending changes have a section of their own, which begins with `[name]`.
+  const [mainSection = ''] = text.split(/^\[/m)
+
   const config: GuestConfig = {}
   const lxcPairs: [string, string][] = []
-  for (const [, key = '', value = ''] of current.matchAll(/^([a-z][\w.-]*)[ \t]*[:=](.*)$/gm)) {
+  for (const [, key = '', value = ''] of mainSection.matchAll(/^([a-z][\w.-]*)[ \t]*[:=](.*)$/gm)) {
     if (key.startsWith('lxc.')) lxcPairs.push([key, value.trim()])
     else config[key] = value.trim()
   }
   if (lxcPairs.length > 0) config.lxc = JSON.stringify(lxcPairs)
+
   // The description is stored as comments. A backup of a VM adds comments of its own about the disks.
-  const comments = [...current.matchAll(/^#(?!qmdump#|vzdump#)(.*)$/gm)].map(([, line = '']) => decodeComment(line))
+  const comments = [...mainSection.matchAll(/^#(?!qmdump#|vzdump#)(.*)$/gm)].map(([, line = '']) => decodeComment(line))
   if (comments.length > 0) config.description = `${comments.join('\n')}\n`
+
   return config
 }
 
+/** Proxmox percent-encodes special characters in these comments. */
 const decodeComment = (line: string): string =>
   line.replace(/(?:%[\da-f]{2})+/gi, (bytes) => Buffer.from(bytes.replaceAll('%', ''), 'hex').toString())

@@ -22,9 +22,11 @@ export const parseNics = (config: GuestConfig): Nic[] =>
 
 function parseNic(key: string, value: string): Nic {
   const options = parseOptions(value)
+
   // Proxmox abbreviates `model=virtio,macaddr=MAC` to `virtio=MAC`.
   const [macKey, mac] = Object.entries(options).find(([, option]) => macAddress.test(option)) ?? []
   const abbreviatedModel = macKey === 'hwaddr' || macKey === 'macaddr' ? undefined : macKey
+
   return {
     key,
     model: options.model ?? options[''] ?? abbreviatedModel ?? 'veth',

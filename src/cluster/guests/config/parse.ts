@@ -60,7 +60,9 @@ export function parseConfig(config: GuestConfig): ParsedConfig {
 export const storagesInUse = (config: GuestConfig): { key: string; storage: string; cdrom: boolean }[] =>
   parseConfig(config).drives.flatMap((drive) => {
     if (drive.kind === 'unused' || !('storage' in drive) || drive.storage === undefined) return []
-    return [{ key: drive.key, storage: drive.storage, cdrom: drive.kind === 'cdrom' || drive.kind === 'cloud-init' }]
+
+    const isCdrom = drive.kind === 'cdrom' || drive.kind === 'cloud-init'
+    return [{ key: drive.key, storage: drive.storage, cdrom: isCdrom }]
   })
 
 function parseValues(config: GuestConfig): ParsedConfig {
@@ -69,6 +71,7 @@ function parseValues(config: GuestConfig): ParsedConfig {
   const bootOrder = parseList(parseOptions(config.boot).order)
   const memoryMiB = Number(parseOptions(config.memory, 'current').current ?? 512)
   const { ctime } = parseOptions(config.meta)
+
   return {
     drives,
     disks,
@@ -106,7 +109,7 @@ function parseCores({ cores, rootfs }: GuestConfig): ParsedConfig['cores'] {
   return isContainer ? 'all' : 1
 }
 
-/** The API lists them as pairs, which `GuestConfig` keeps as JSON. */
+/** The API lists the `lxc.*` lines as pairs, which `GuestConfig` keeps as JSON. */
 function parseLxcLines(json = '[]'): string[] {
   const pairs: [string, string][] = JSON.parse(json)
   return pairs.map(([key, value]) => `${key}: ${value}`)

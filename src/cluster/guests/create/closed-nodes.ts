@@ -1,3 +1,5 @@
+/** Keeps new guests off closed nodes: those that are in maintenance, not ready for HA, or drained. */
+
 import { Refused } from '../../../core/errors.ts'
 import { fill } from '../../../core/language.ts'
 import type { Words } from '../../../core/ports.ts'
@@ -18,35 +20,36 @@ export function findClosedNodes(facts: IntakeFacts, drained: readonly string[]):
   return closed
 }
 
-/** Takes one request, and none for a single node. */
+interface ClusterContext {
+  proxmox: Proxmox
+  services: Services
+  cluster: string
+  signal: AbortSignal
+}
+
+/** Sends one request to Proxmox, or none if the cluster has a single node. */
 export async function readClosedNodes(
-  {
-    proxmox,
-    services,
-    cluster,
-    signal,
-  }: { proxmox: Proxmox; services: Services; cluster: string; signal: AbortSignal },
+  { proxmox, services, cluster, signal }: ClusterContext,
   nodes: IntakeFacts['nodes'],
 ): Promise<ClosedNodes> {
   const [drains, manager] = await Promise.all([
     services.drains.list(cluster),
     nodes.length > 1 ? proxmox.managerStatus({ signal }).catch(() => undefined) : undefined,
   ])
-  return findClosedNodes(
-    { nodes, manager },
-    drains.map(({ node }) => node),
-  )
+
+  const drainedNodes = drains.map(({ node }) => node)
+  return findClosedNodes({ nodes, manager }, drainedNodes)
 }
 
 /** Open nodes first, then drained ones, then those that HA has closed. Within each, the order stays. */
 export function openFirst<T extends { name: string }>(nodes: readonly T[], closed: ClosedNodes): T[] {
   const ranks = { open: 0, drained: 1, 'not-ready': 2, maintenance: 2 }
-  const rankOf = ({ name }: T): number => ranks[closed.get(name) ?? 'open']
-  return nodes.toSorted((a, b) => rankOf(a) - rankOf(b))
+  const getRank = ({ name }: T): number => ranks[closed.get(name) ?? 'open']
+  return nodes.toSorted((a, b) => getRank(a) - getRank(b))
 }
 
 /**
- * For a node that Quorum has chosen. Only a person can put a guest on a node that HA has closed, by naming it.
+ * Checks a node that Quorum has chosen. Only a person can put a guest on a node that HA has closed, by naming it.
  * @throws Refused `only-closed-node`
  */
 export function refuseClosedChoice(node: string, closed: ClosedNodes): void {

@@ -1,13 +1,19 @@
+/** What VMs with cloud-init need: the official cloud images, and the public SSH keys that people paste. */
+
 import { Refused } from '../../../core/errors.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, guestTitle } from '../guest.ts'
 
-const debian = 'https://cloud.debian.org/images/cloud'
+const debianImages = 'https://cloud.debian.org/images/cloud'
 
 /** The newest official image of each system. `hasAgent`: it contains the QEMU guest agent, which reports the IP address. */
 export const cloudImages = {
-  'debian-13': { user: 'debian', hasAgent: false, url: `${debian}/trixie/latest/debian-13-generic-amd64.qcow2` },
-  'debian-12': { user: 'debian', hasAgent: false, url: `${debian}/bookworm/latest/debian-12-generic-amd64.qcow2` },
+  'debian-13': { user: 'debian', hasAgent: false, url: `${debianImages}/trixie/latest/debian-13-generic-amd64.qcow2` },
+  'debian-12': {
+    user: 'debian',
+    hasAgent: false,
+    url: `${debianImages}/bookworm/latest/debian-12-generic-amd64.qcow2`,
+  },
   'ubuntu-24.04': {
     user: 'ubuntu',
     hasAgent: false,
@@ -47,13 +53,19 @@ const fieldCounts: Record<string, number> = {
  */
 export function parseSshKeys(text: string): string {
   if (text.includes('PRIVATE KEY')) throw new Refused('private-key', { arg: 'key' })
-  const keys = (text.match(/\bAAAA[A-Za-z0-9+/]+={0,2}/g) ?? ['']).map((encoded) => {
-    const fields = splitFields(Buffer.from(encoded, 'base64'))
-    const type = String(fields[0])
-    if (fields.length !== fieldCounts[type]) throw new Refused('bad-key', { arg: 'key' })
-    return `${type} ${encoded}`
-  })
-  return keys.join('\n')
+
+  // A text without any key is treated like one empty key, which is refused.
+  const encodedKeys = text.match(/\bAAAA[A-Za-z0-9+/]+={0,2}/g) ?? ['']
+  return encodedKeys.map(formatSshKey).join('\n')
+}
+
+/** Puts the type, which is the first field of a key, in front of its base64 text. */
+function formatSshKey(encoded: string): string {
+  const fields = splitFields(Buffer.from(encoded, 'base64'))
+  const type = String(fields[0])
+  if (fields.length !== fieldCounts[type]) throw new Refused('bad-key', { arg: 'key' })
+
+  return `${type} ${encoded}`
 }
 
 /** Each field of a key begins with its length. Empty if the lengths do not add up. */

@@ -1,3 +1,5 @@
+/** Starts a guest that a job has just created, and describes the result. */
+
 import { Refused } from '../../../core/errors.ts'
 import { fill } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
@@ -9,13 +11,14 @@ import { runTask, taskType, type WithSteps } from '../guest-job.ts'
 import { readAddresses } from '../network.ts'
 import { chosenVmids } from './create-guest.ts'
 
-const addressWithinMs = 60_000
+const addressTimeoutMs = 60_000
 
-/** The step `start`. Before a retry, somebody may have started the guest by hand. @throws Refused if the start fails */
+/** Runs the step `start`. Before a retry, somebody may have started the guest by hand. @throws Refused if the start fails */
 export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef): Promise<void> {
   const { proxmox, step } = context
   const isRunning = await step('start', async () => (await proxmox.guestState(guest)).status !== 'stopped', 0)
   if (isRunning) return
+
   await runTask(context, 'start', {
     guest,
     type: taskType(guest, 'start'),
@@ -25,9 +28,9 @@ export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef
 
 /** The first address that the guest reports within a minute. */
 export const waitForAddress = ({ proxmox, until }: WithSteps<never>, guest: GuestRef): Promise<string | undefined> =>
-  until(async () => (await readAddresses(proxmox, guest))?.[0], { everyMs: 2000, withinMs: addressWithinMs })
+  until(async () => (await readAddresses(proxmox, guest))?.[0], { everyMs: 2000, withinMs: addressTimeoutMs })
 
-/** Its state as Proxmox shows it now. @throws Refused `stopped-after-start` */
+/** The guest's state as Proxmox shows it now. @throws Refused `stopped-after-start` */
 export async function readStartedState(
   { proxmox, words }: WithSteps<never> & { words: Words },
   guest: GuestRef,
@@ -37,7 +40,7 @@ export async function readStartedState(
   return { name: words.labels.status, value: words.guestStates[status] }
 }
 
-/** Its state as Proxmox shows it now, its address, and how to log in. @throws Refused `stopped-after-start` */
+/** The guest's state as Proxmox shows it now, its address, and how to log in. @throws Refused `stopped-after-start` */
 export async function describeStartedGuest(
   context: WithSteps<never> & { words: Words },
   guest: GuestRef,
@@ -51,7 +54,7 @@ export async function describeStartedGuest(
   ]
 }
 
-/** For `leftovers`: if the job has reached its step `start`, creating the guest again is not the way on. */
+/** Tells the user that only the start is missing if a job failed after creating the guest, so that they do not create it again. */
 export function describeMissingStart(results: Results, words: Words): string[] {
   const vmid = chosenVmids(results).at(-1)
   return inRound('start', 0) in results ? [fill(words.newGuest.onlyStartLeft, { vmid })] : []

@@ -45,8 +45,8 @@ export const isWindows11 = (preset: Preset | undefined): boolean => preset?.ends
 /** The Windows installer finds VirtIO disks and network cards only with extra drivers. */
 export const wantsDrivers = (preset: Preset | undefined): boolean => preset === 'windows-10' || isWindows11(preset)
 
-const drivers = /[:/]virtio-win[^/]*\.iso$/i
-export const isDriversIso = (volid: string): boolean => drivers.test(volid)
+const driversIsoPattern = /[:/]virtio-win[^/]*\.iso$/i
+export const isDriversIso = (volid: string): boolean => driversIsoPattern.test(volid)
 
 /** `virtio-win.iso`, which is the stable version, else the one with the highest version in its name. */
 export const driversAmong = (volids: readonly string[]): string | undefined =>
@@ -69,7 +69,7 @@ export function vmOptions(spec: VmSpec): Options {
     cores: spec.cores,
     memory: spec.memoryMiB,
     cpu: defaultCpuType(spec.version),
-    ...hardwareOf[spec.preset ?? 'linux'](spec),
+    ...hardwareByPreset[spec.preset ?? 'linux'](spec),
     // An empty drive lets people insert a disc later, even while the VM is running.
     ide2: cdromWith(spec.iso),
     pool: spec.pool,
@@ -136,7 +136,7 @@ const emulatedHardware = (spec: VmSpec): Options => ({
   boot: 'order=sata0;ide2;net0',
 })
 
-const hardwareOf: Record<Preset, (spec: VmSpec) => Options> = {
+const hardwareByPreset: Record<Preset, (spec: VmSpec) => Options> = {
   linux: linuxHardware,
   'windows-10': windows10Hardware,
   'windows-11': windows11Hardware,
