@@ -12,7 +12,7 @@ import { type GuestId, guestButton, toGuestId } from './guest-job.ts'
 /** The change of one key in the configuration of a guest. */
 export const ConfigChange = z.object({
   key: z.string(),
-  /** As it is sent. Absent: the key is removed. */
+  /** The value as it is sent to Proxmox. Without one the key is removed. */
   value: z.string().optional(),
   /** A new disk or network card: Proxmox stores it with the volume or the MAC address that it chooses. */
   isNewDevice: z.boolean().optional(),
@@ -25,13 +25,11 @@ export type ConfigChange = z.output<typeof ConfigChange>
 
 /** Whether a configuration, with its pending values, has this change. Proxmox sorts the options within a value. */
 export function hasChange(config: GuestConfig, { key, value, isNewDevice }: ConfigChange): boolean {
-  const sorted = (text = '') =>
-    text
-      .trim()
-      .split(key === 'tags' ? ';' : ',')
-      .sort()
-      .join()
-  return isNewDevice ? config[key] !== undefined : sorted(config[key]) === sorted(value)
+  if (isNewDevice) return config[key] !== undefined
+
+  const separator = key === 'tags' ? ';' : ','
+  const sortOptions = (text = '') => text.trim().split(separator).sort().join()
+  return sortOptions(config[key]) === sortOptions(value)
 }
 
 export function paramsOfChanges(changes: readonly ConfigChange[]): Params {
@@ -54,6 +52,7 @@ export async function planConfigChanges(
 ): Promise<Plan> {
   const { guest, config, tool } = facts
   const changes = wanted.filter((change) => !hasChange(config, change))
+
   if (changes.length === 0) {
     const words = context.services.words[context.asker.language]
     const pending = await context.proxmox.pendingChanges(guest, { signal: context.signal })
@@ -61,7 +60,9 @@ export async function planConfigChanges(
     const title = fill(words.guests[isPending ? 'alreadyPending' : 'alreadySet'], { guest: guestTitle(guest) })
     return answer({ title, state: 'ok', actions: isPending ? [guestButton('vm reboot', guest.vmid, words)] : [] })
   }
-  return runOnGuest(context, facts, worker.job({ ...toGuestId(guest), digest: config.digest, changes }), {
+
+  const job = worker.job({ ...toGuestId(guest), digest: config.digest, changes })
+  return runOnGuest(context, facts, job, {
     ...plan,
     isCumulative: changes.some(({ isNewDevice }) => isNewDevice),
     shows: changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` })),

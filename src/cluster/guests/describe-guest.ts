@@ -1,3 +1,5 @@
+/** Describes the state and the load of a guest for tables and cards. A tone is the colour of a value. */
+
 import { formatSize } from '../../core/args.ts'
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
 import type { Tone } from '../../core/message.ts'
@@ -19,7 +21,7 @@ export function guestStateCell({ status, template }: Pick<Guest, 'status' | 'tem
   return { text: guestStates[status], tone: statusTones[status] }
 }
 
-/** For the state of a guest in HA, in Proxmox's own word. */
+/** The tone for the HA state of a guest, as Proxmox names it. */
 export function haTone(state: string): Tone {
   if (state === 'started') return 'good'
   if (['stopped', 'disabled', 'ignored'].includes(state)) return 'off'
@@ -29,13 +31,11 @@ export function haTone(state: string): Tone {
 }
 
 /** What a running guest uses now. Unknown in its first seconds, until the cluster has its statistics. */
-export function describeLoad({
-  status,
-  cpu,
-  memory,
-  maxMemory,
-}: Guest): { cpuPercent: number; memory: Cell } | 'unknown' {
-  if (status !== 'running' || cpu === undefined || !memory || maxMemory === 0) return 'unknown'
+export function describeLoad(guest: Guest): { cpuPercent: number; memory: Cell } | 'unknown' {
+  const { status, cpu, memory, maxMemory } = guest
+  if (status !== 'running') return 'unknown'
+  if (cpu === undefined || !memory || maxMemory === 0) return 'unknown'
+
   return { cpuPercent: percentOf(cpu, 1), memory: usageCell(memory, maxMemory) }
 }
 

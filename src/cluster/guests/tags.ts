@@ -8,9 +8,11 @@ export async function formatTags(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   if (typed === undefined || typed === 'none') return undefined
+
   const lowerCase = typed.toLowerCase()
   const keepsCase = typed !== lowerCase && (await isCaseSensitive(proxmox, signal))
-  return [...new Set(parseList(keepsCase ? typed : lowerCase))].sort().join(';')
+  const tags = new Set(parseList(keepsCase ? typed : lowerCase))
+  return [...tags].sort().join(';')
 }
 
 async function isCaseSensitive(proxmox: Pick<Proxmox, 'tagStyle'>, signal: AbortSignal): Promise<boolean> {

@@ -31,8 +31,9 @@ export async function readOwnership(
   guest: GuestRef,
   drive: VolumeDrive,
 ): Promise<'own' | 'foreign' | 'unknown'> {
-  const named = ownerInName(drive.volid)
-  if (named !== undefined) return named === guest.vmid ? 'own' : 'foreign'
+  const ownerVmid = ownerInName(drive.volid)
+  if (ownerVmid !== undefined) return ownerVmid === guest.vmid ? 'own' : 'foreign'
+
   const volume = await readVolume(context, guest, drive).catch(() => undefined)
   if (!volume) return 'unknown'
   return volume.vmid === guest.vmid ? 'own' : 'foreign'
@@ -53,6 +54,7 @@ export async function refuseDiskInSnapshot(
   const snapshots = await proxmox.snapshots(guest, { signal })
   const configs = await requestEach(snapshots, ({ name }) => proxmox.snapshotConfig(guest, name, { signal }))
   const drives = configs.flatMap((config) => parseConfig(config).drives)
-  if (drives.some((drive) => drive.kind !== 'unused' && sourceOf(drive) === volid))
-    throw new Refused('has-snapshots', { vmid: guest.vmid })
+
+  const isInSnapshot = drives.some((drive) => drive.kind !== 'unused' && sourceOf(drive) === volid)
+  if (isInSnapshot) throw new Refused('has-snapshots', { vmid: guest.vmid })
 }

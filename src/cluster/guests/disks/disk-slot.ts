@@ -22,20 +22,24 @@ export const chooseDiskSlot = (facts: GuestFacts, wanted: WantedSlot): DiskSlot 
 
 function chooseDrive(facts: GuestFacts, wanted: WantedSlot): DiskSlot {
   if (wanted.path !== undefined) throw new Refused('bad-path')
+
   const { systemDisk } = parseConfig(facts.config)
   // The system has a driver for the bus that it boots from.
-  const bus = wanted.bus ?? diskBuses.find((one) => systemDisk?.key.startsWith(one)) ?? 'scsi'
+  const bus = wanted.bus ?? diskBuses.find((prefix) => systemDisk?.key.startsWith(prefix)) ?? 'scsi'
   const hasOwnController = bus === 'virtio' || (bus === 'scsi' && facts.config.scsihw === 'virtio-scsi-single')
   return { key: freeSlot(facts, bus), options: hasOwnController ? { iothread: '1' } : {} }
 }
 
 function chooseMountPoint(facts: GuestFacts, wanted: WantedSlot): DiskSlot {
   if (wanted.bus !== undefined) throw new Refused('not-for-containers', { arg: 'bus' })
+
   const key = freeSlot(facts, 'mp')
   const path = wanted.path ?? `/mnt/${key}`
   if (!/^(?:\/[\w-][\w.-]*)+$/.test(path)) throw new Refused('bad-path')
+
   const mounted = parseConfig(facts.config).drives.find(({ options }) => options.mp === path)
   if (mounted) throw new Refused('path-in-use', { path, disk: mounted.key, vmid: facts.guest.vmid })
+
   // By default, backups leave out a mount point.
   return { key, options: { mp: path, backup: '1' } }
 }

@@ -19,11 +19,11 @@ import { readGuestSnapshot } from '../snapshots/snapshots.ts'
 import { expiryIn } from './expiry.ts'
 import { type ExpiryStore, noticeSeconds, type ScheduledExpiry } from './expiry-store.ts'
 
-/** Their VMIDs must fit into the command of a button. */
+/** The VMIDs of all guests in a question must fit into the command of a button. */
 const guestsPerQuestion = 150
 const askAgainSeconds = 7 * 86_400
 /** A shutdown that is later than this is announced again instead. */
-const mostLateSeconds = 3600
+const maxDelaySeconds = 3600
 
 /**
  * Asks about the snapshots and guests that expire, and shuts down expired guests. It deletes nothing. All workers may run this at
@@ -34,14 +34,13 @@ export async function checkExpiries(store: ExpiryStore, services: DispatchServic
   const due = (await store.list()).filter(
     ({ dueAt, order }) => dueAt <= now && services.clusterNames.includes(order.cluster),
   )
+
   for (const card of new Set(due.map(({ order }) => order.card))) {
     try {
-      const expiries = await dropOutdated(
-        due.filter(({ order }) => order.card === card),
-        store,
-        services,
-      )
-      const isAnnounced = ({ next, dueAt }: ScheduledExpiry) => next === 'shut-down' && now - dueAt < mostLateSeconds
+      const dueForCard = due.filter(({ order }) => order.card === card)
+      const expiries = await dropOutdated(dueForCard, store, services)
+
+      const isAnnounced = ({ next, dueAt }: ScheduledExpiry) => next === 'shut-down' && now - dueAt < maxDelaySeconds
       const unasked = expiries.filter((expiry) => !isAnnounced(expiry))
       while (unasked.length > 0) await ask(unasked.splice(0, guestsPerQuestion), store, services, now)
       for (const expiry of expiries.filter(isAnnounced)) await shutDown(expiry, store, services)
@@ -52,46 +51,54 @@ export async function checkExpiries(store: ExpiryStore, services: DispatchServic
   }
 }
 
-/** Returns those whose guest is the same and still has the date in its description on Proxmox. Guests on offline nodes wait. */
+/** Returns the expiries whose guest is the same and still has the date in its description on Proxmox. Guests on offline nodes wait. */
 async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { clusters }: DispatchServices) {
   const proxmox = clusters.get(expiries[0]!.order.cluster)
   const { guests, nodes } = await proxmox.resources()
+
   const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
-  const reachable = guests.filter(({ vmid, node }) => online.has(node) && expiries.some((one) => one.vmid === vmid))
-  const eventsByVmid = await readVmidEvents(
-    proxmox,
-    { guests, nodes },
-    reachable.map(({ vmid }) => vmid),
+  const reachable = guests.filter(
+    ({ vmid, node }) => online.has(node) && expiries.some((expiry) => expiry.vmid === vmid),
   )
+  const reachableVmids = reachable.map(({ vmid }) => vmid)
+  const eventsByVmid = await readVmidEvents(proxmox, { guests, nodes }, reachableVmids)
+
   const valid = await requestEach(expiries, async (expiry) => {
     const { vmid, snapshot, at, seenAtSeconds = Number.POSITIVE_INFINITY } = expiry
-    const guest = guests.find((one) => one.vmid === vmid)
+    const guest = guests.find((candidate) => candidate.vmid === vmid)
     if (guest && !online.has(guest.node)) return []
+
     if (guest?.kind === expiry.kind && isSameGuestSince(eventsByVmid.get(vmid)!, seenAtSeconds)) {
       const described = await (snapshot === undefined
         ? proxmox.guestConfig(guest)
         : readGuestSnapshot(proxmox, guest, snapshot))
       if (expiryIn(described?.description) === at) return [{ ...expiry, name: guest.name }]
     }
+
     await store.remove(expiry)
     return []
   })
   return valid.flat()
 }
 
-/** One question for all guests of an order. */
+/** Posts one question for all guests of an order. */
 async function ask(expiries: ScheduledExpiry[], store: ExpiryStore, services: DispatchServices, now: number) {
   const [first] = expiries
   if (!first) return
+
   const { snapshot, order } = first
   const words = services.words[order.language]
   const { expiry: texts } = words.guests
-  // By VMID: tags and nodes may have changed since the order.
-  const several = filterText({ pool: first.pool, vmids: expiries.map(({ vmid }) => vmid).join() })
-  const [subject, guest] =
-    expiries.length === 1 ? [first.vmid, guestTitle(first)] : [several, listNames(expiries, words)]
+
+  // Guests are selected by VMID, because tags and nodes may have changed since the order.
+  const selector = filterText({ pool: first.pool, vmids: expiries.map(({ vmid }) => vmid).join() })
+  const isSingle = expiries.length === 1
+  const subject = isSingle ? first.vmid : selector
+  const guest = isSingle ? guestTitle(first) : listNames(expiries, words)
+
   const keep = `vm keep ${subject}${snapshot === undefined ? '' : ` snapshot:${snapshot}`}`
   const actions = [commandButton(`${keep} for:7d`, texts.keepWeek), commandButton(keep, texts.keepForever)]
+
   if (snapshot === undefined) {
     // People get at least half of the notice, also if no worker was running when the question was due.
     const dueAt = Math.max(first.at, Math.ceil(now + noticeSeconds(first) / 2))
@@ -124,6 +131,7 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
     text: words.guests.expiry.expiredText,
     actions: [guestButton('vm delete', vmid, words), guestButton('vm show', vmid, words)],
   }
+
   try {
     const located = await locateOrder(shutdown, services)
     await requireRequesterRole(located, services)
@@ -131,18 +139,17 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
     if (plan.kind === 'run') await startJob(located, plan, services)
   } catch (error) {
     if (!(error instanceof Refused)) throw error
-    // A backup, for example: it is tried again with the next check.
+
+    // The guest is locked by a backup, for example. The next check tries again.
     if (error.code === 'guest-locked') return
     if (error.code !== 'not-running') {
       message.state = 'warning'
       message.text = words.guests.expiry.notShutDown
-      message.error = toMessageError(
-        words,
-        services.catalogue.commandAt(shutdown.path).text[order.language].refusals,
-        error,
-      )
+      const { refusals } = services.catalogue.commandAt(shutdown.path).text[order.language]
+      message.error = toMessageError(words, refusals, error)
     }
   }
+
   await post(expiry, message, services)
   await store.remove(expiry)
 }
@@ -152,6 +159,7 @@ async function post({ order, vmid, dueAt }: ScheduledExpiry, message: Message, s
   const key = `e-${services.hash([order.card, vmid, dueAt])}`
   const fields = [{ name: services.words[language].say.asker, value: services.access.nameOf(requester) }]
   const seenAtSeconds = await dateButtons(message, () => services.clusters.get(cluster))
+
   await services.outbox.put({
     key,
     target,

@@ -16,7 +16,7 @@ export interface ScheduledExpiry extends Expiry {
   dueAt: number
 }
 
-const fieldOf = ({ order, vmid }: ScheduledExpiry) => `${order.card}:${vmid}`
+const getHashField = ({ order, vmid }: ScheduledExpiry) => `${order.card}:${vmid}`
 
 /** How long before its end the channel is asked about a guest: a quarter of its lifetime, at most a day. */
 export const noticeSeconds = ({ lifetime }: Expiry): number => Math.min(lifetime / 4, 86_400)
@@ -35,6 +35,7 @@ export class ExpiryStore {
   async add(job: string, expiry: Expiry): Promise<void> {
     const record = await this.#runs.record(job)
     if (!record) throw new LostJob(`job ${job} is no longer stored`)
+
     const { card, cluster, requester, target, language, tz, values } = record
     const order = { card, cluster, requester, target, language, tz }
     const dueAt = expiry.at - (expiry.snapshot === undefined ? noticeSeconds(expiry) : 0)
@@ -42,17 +43,17 @@ export class ExpiryStore {
   }
 
   async save(expiry: ScheduledExpiry): Promise<void> {
-    await this.#hash.set(fieldOf(expiry), expiry)
+    await this.#hash.set(getHashField(expiry), expiry)
   }
 
   async remove(expiry: ScheduledExpiry): Promise<void> {
-    await this.#hash.delete(fieldOf(expiry))
+    await this.#hash.delete(getHashField(expiry))
   }
 
   async forget(cluster: string, { vmid, snapshot }: Pick<Expiry, 'vmid' | 'snapshot'>): Promise<void> {
-    const isAbout = (one: ScheduledExpiry): boolean =>
-      one.order.cluster === cluster && one.vmid === vmid && one.snapshot === snapshot
-    for (const expiry of (await this.#hash.values()).filter(isAbout)) await this.remove(expiry)
+    const matches = (expiry: ScheduledExpiry): boolean =>
+      expiry.order.cluster === cluster && expiry.vmid === vmid && expiry.snapshot === snapshot
+    for (const expiry of (await this.#hash.values()).filter(matches)) await this.remove(expiry)
   }
 
   /** Sorted by VMID. */

@@ -13,23 +13,34 @@ import type { GuestFacts } from '../guest.ts'
 export function whyNoSnapshots({ guest, config, state, storages }: GuestFacts, version: Version): Refused {
   const { vmid, node, kind } = guest
   const { disks, hostPaths } = parseConfig(config)
-  const typeOf = ({ storage }: Disk): string => findStorage(storages, node, storage)?.type ?? 'unknown'
+  const getStorageType = ({ storage }: Disk): string => findStorage(storages, node, storage)?.type ?? 'unknown'
   const canBeQcow2 = ({ key }: Disk, type: string): boolean => kind === 'qemu' && prefersQcow2(key, type, version)
-  const obstacles = disks.filter((disk) => snapshotSupport(typeOf(disk)) !== 'always' && formatOf(disk) !== 'qcow2')
-  const [first] = obstacles
-  if (!first || hostPaths.length > 0) return new Refused('snapshots-unsupported', { vmid })
 
-  const mustMove = obstacles.find((disk) => !canBeQcow2(disk, typeOf(disk)))
-  if (!mustMove) {
+  const obstacles = disks.filter(
+    (disk) => snapshotSupport(getStorageType(disk)) !== 'always' && formatOf(disk) !== 'qcow2',
+  )
+  const [firstObstacle] = obstacles
+  if (!firstObstacle || hostPaths.length > 0) return new Refused('snapshots-unsupported', { vmid })
+
+  const diskToMove = obstacles.find((disk) => !canBeQcow2(disk, getStorageType(disk)))
+  if (!diskToMove) {
     const keys = obstacles.map(({ key }) => key).join(', ')
-    return new Refused('raw-disk-without-snapshots', { vmid, disk: first.key, storage: first.storage, disks: keys })
+    return new Refused('raw-disk-without-snapshots', {
+      vmid,
+      disk: firstObstacle.key,
+      storage: firstObstacle.storage,
+      disks: keys,
+    })
   }
-  const values = { vmid, disk: mustMove.key, storage: mustMove.storage }
-  const able = storagesFor(storages, node, diskContent(kind))
-    .filter(({ type }) => snapshotSupport(type) === 'always' || canBeQcow2(mustMove, type))
+
+  const values = { vmid, disk: diskToMove.key, storage: diskToMove.storage }
+  const suitable = storagesFor(storages, node, diskContent(kind))
+    .filter(({ type }) => snapshotSupport(type) === 'always' || canBeQcow2(diskToMove, type))
     .filter(({ shared }) => shared || !state.haManaged)
-  const [target] = able
+  const [target] = suitable
   if (!target) return new Refused(state.haManaged ? 'no-shared-snapshot-storage' : 'snapshots-unsupported', values)
-  const to = canBeQcow2(mustMove, target.type) ? `${target.storage} format:qcow2` : target.storage
-  return new Refused('disk-without-snapshots', { ...values, able: able.map(({ storage }) => storage).join(', '), to })
+
+  const to = canBeQcow2(diskToMove, target.type) ? `${target.storage} format:qcow2` : target.storage
+  const suitableNames = suitable.map(({ storage }) => storage).join(', ')
+  return new Refused('disk-without-snapshots', { ...values, able: suitableNames, to })
 }

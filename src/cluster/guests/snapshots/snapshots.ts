@@ -1,7 +1,10 @@
 import { Refused } from '../../../core/errors.ts'
 import type { GuestRef, GuestSnapshot, Proxmox } from '../../../proxmox/port.ts'
 
-/** The snapshot with this name, or without one the snapshot that the guest is based on now, else its newest. @throws Refused `unknown-snapshot` */
+/**
+ * Finds a snapshot by name. Without a name it is the one that the guest is based on now, or else the newest.
+ * @throws Refused `no-snapshots`, `unknown-snapshot`
+ */
 export function findSnapshot(
   snapshots: readonly GuestSnapshot[],
   given: string | undefined,
@@ -10,6 +13,7 @@ export function findSnapshot(
   const found = snapshots.find(({ name, isCurrent }) => (given === undefined ? isCurrent : name === given))
   if (found) return found
   if (given === undefined && snapshots.length > 0) return snapshots.at(-1)!
+
   throw new Refused(snapshots.length === 0 ? 'no-snapshots' : 'unknown-snapshot', { snapshot: given ?? '', vmid })
 }
 
