@@ -48,19 +48,20 @@ export async function readBackups(
   { proxmox, services, cluster, signal }: Pick<WithWords<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>,
   { storages, nodes }: Resources,
 ): Promise<BackupList> {
-  const forBackups = seenNow(storages, nodes).filter(({ content }) => content.includes('backup'))
+  const backupStorages = seenNow(storages, nodes).filter(({ content }) => content.includes('backup'))
   const [{ volumes, unread }, configured] = await Promise.all([
-    readVolumes(services.volumes(cluster), forBackups, { content: 'backup', signal }),
+    readVolumes(services.volumes(cluster), backupStorages, { content: 'backup', signal }),
     proxmox.storageConfig({ signal }),
   ])
 
   // The cluster's resources leave a disabled storage out, so only the configuration tells of it.
-  const disabled = configured.filter((one) => one.disabled && one.content.includes('backup'))
+  const disabled = configured.filter((config) => config.disabled && config.content.includes('backup'))
   for (const name of disabled.map(({ storage }) => storage).sort()) unread.set(name, undefined)
 
   const backups = volumes.flatMap(({ storage, volume }): Backup[] => {
     const { volid, vmid, ctime: madeAt = 0, size: bytes, notes = '', verification } = volume
     if (vmid === undefined || bytes === unfinishedBytes) return []
+
     const kind = /:backup\/(?:vzdump-(?:lxc|openvz)-|ct\/)/.test(volid) ? 'lxc' : 'qemu'
     const isDamaged = verification?.state === 'failed'
     return [{ volid, vmid, kind, madeAt, bytes, notes: redact(notes.slice(0, 255)), isDamaged, storage }]
@@ -99,16 +100,20 @@ export function chooseBackupStorage(
   node: string,
   given: string | undefined,
 ): StorageOnNode {
-  const possible = storagesFor(storages, node, 'backup')
-  const chosen =
-    given === undefined
-      ? (possible.find(({ type }) => type === 'pbs') ?? possible[0])
-      : findStorage(possible, node, given)
+  const candidates = storagesFor(storages, node, 'backup')
+
+  if (given === undefined) {
+    const preferred = candidates.find(({ type }) => type === 'pbs') ?? candidates[0]
+    if (!preferred) throw new Refused('no-storage-for', { node, content: 'backup' })
+    return preferred
+  }
+
+  const chosen = findStorage(candidates, node, given)
   if (chosen) return chosen
-  if (given === undefined) throw new Refused('no-storage-for', { node, content: 'backup' })
+
   throw new Refused('not-for-backups', {
     given,
     node,
-    storages: possible.map(({ storage }) => storage).join(', ') || '-',
+    storages: candidates.map(({ storage }) => storage).join(', ') || '-',
   })
 }

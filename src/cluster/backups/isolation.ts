@@ -11,10 +11,15 @@ export function isolationParams({ kind }: GuestRef, config: GuestConfig): Params
   const { nics, cdroms, devices } = parseConfig(config)
   // Containers of Proxmox VE 7.2 have no `link_down`.
   if (kind === 'lxc') return nics.length === 0 ? {} : { delete: nics.map(({ key }) => key).join(',') }
+
   const params: Params = {}
-  for (const { key, options, isConnected } of nics)
+  for (const { key, options, isConnected } of nics) {
     if (isConnected) params[key] = printOptions({ ...options, link_down: 1 })
-  for (const { key, disc } of cdroms) if (disc !== 'none') params[key] = 'none,media=cdrom'
+  }
+  for (const { key, disc } of cdroms) {
+    if (disc !== 'none') params[key] = 'none,media=cdrom'
+  }
+
   const folders = devices.filter(({ key }) => key.startsWith('virtiofs'))
   if (folders.length > 0) params.delete = folders.map(({ key }) => key).join(',')
   return params
@@ -27,10 +32,13 @@ export async function findSharedDevices(
   config: GuestConfig,
 ): Promise<string[]> {
   const { disks, hostPaths, devices } = parseConfig(config)
+
   // Storage plugins name volumes as they like, so only the list of a storage says whose they are.
   const storages = [...new Set(disks.map(({ storage }) => storage))]
   const volumes = (await requestEach(storages, (storage) => proxmox.storageContents(node, storage))).flat()
   const foreignDisks = disks.filter(({ volid }) => volumes.find((volume) => volume.volid === volid)?.vmid !== vmid)
+
   const shared = [...foreignDisks, ...hostPaths, ...devices.filter(({ kind }) => kind !== 'virtual')]
-  return [...shared.map(({ key }) => key), ...['args', 'hookscript', 'lxc'].filter((key) => key in config)]
+  const rootOnlyKeys = ['args', 'hookscript', 'lxc'].filter((key) => key in config)
+  return [...shared.map(({ key }) => key), ...rootOnlyKeys]
 }

@@ -1,4 +1,4 @@
-/** Where the disks of a backup go. */
+/** Chooses the storages to which the disks of a backup are restored. */
 
 import type { GuestConfig, GuestRef, StorageOnNode } from '../../proxmox/port.ts'
 import type { Disk } from '../guests/config/drives.ts'
@@ -28,17 +28,20 @@ export interface Placement {
  */
 export function placeDisks({ kind, node, storages, given, archived, current }: Target): Placement {
   const usable = storagesFor(storages, node, diskContent(kind)).map(({ storage }) => storage)
-  const firstUsable = (...disks: (Disk | undefined)[]): string | undefined =>
+  const findUsableStorage = (...disks: (Disk | undefined)[]): string | undefined =>
     disks.find((disk) => disk && usable.includes(disk.storage))?.storage
-  const [saved, present] = [parseConfig(archived), parseConfig(current)]
-  const wanted = given ?? firstUsable(present.systemDisk, saved.systemDisk)
+
+  const saved = parseConfig(archived)
+  const present = parseConfig(current)
+  const wanted = given ?? findUsableStorage(present.systemDisk, saved.systemDisk)
   // Thin storages take disks that are larger than their free space, so Proxmox decides what fits.
   const { storage } = chooseStorage(storages, node, { kind, storage: wanted, disk: { bytes: 0 } })
   if (given !== undefined) return { storage, disks: saved.disks.map((disk) => ({ ...disk, storage })) }
-  const presentDisk = ({ key }: Disk): Disk | undefined => present.disks.find((disk) => disk.key === key)
+
+  const findPresentDisk = ({ key }: Disk): Disk | undefined => present.disks.find((disk) => disk.key === key)
   return {
     storage,
-    disks: saved.disks.map((disk) => ({ ...disk, storage: firstUsable(presentDisk(disk), disk) ?? storage })),
+    disks: saved.disks.map((disk) => ({ ...disk, storage: findUsableStorage(findPresentDisk(disk), disk) ?? storage })),
   }
 }
 
@@ -47,7 +50,10 @@ export const isOnOneStorage = ({ storage, disks }: Placement): boolean =>
 
 /** The parameters that create each volume of a container on its own storage. Proxmox needs the size of all of them. */
 export function mountParams({ disks }: Placement): Record<string, string> | undefined {
-  if (!disks.some(({ key }) => key === 'rootfs') || disks.some(({ bytes }) => bytes === undefined)) return undefined
+  const hasRootfs = disks.some(({ key }) => key === 'rootfs')
+  const hasAllSizes = disks.every(({ bytes }) => bytes !== undefined)
+  if (!hasRootfs || !hasAllSizes) return undefined
+
   return Object.fromEntries(
     disks.map(({ key, storage, bytes = 0, options }) => [
       key,

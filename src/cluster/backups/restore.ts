@@ -19,7 +19,7 @@ export const RestoreOrder = z.object({
   kind: z.enum(['qemu', 'lxc']),
   name: z.string(),
   node: z.string(),
-  /** Absent: each disk goes to the storage that it was on. */
+  /** Without a storage, each disk goes to the storage that it was on. */
   storage: z.string().optional(),
   /** The volumes of a container, where `storage` alone would put them all on one storage. */
   mounts: z.record(z.string(), z.string()).optional(),
@@ -45,9 +45,10 @@ export function findRootOnlyKeys(kind: GuestRef['kind'], config: GuestConfig): s
   const { devices, hostPaths, lxcLines } = parseConfig(config)
   if (kind === 'qemu') {
     return devices
-      .filter((one) => one.kind !== 'virtual' && /^(?:usb|hostpci|virtiofs)/.test(one.key))
+      .filter((device) => device.kind !== 'virtual' && /^(?:usb|hostpci|virtiofs)/.test(device.key))
       .map(({ key }) => key)
   }
+
   const keys = hostPaths.map(({ key }) => key)
   return lxcLines.length > 0 ? [...keys, lxcLinesKey] : keys
 }
@@ -57,11 +58,12 @@ export const needsRoot = ({ rootOnlyKeys = [] }: RestoreOrder): boolean => rootO
 export const restoreParams = ({ kind, volid, storage, mounts }: RestoreOrder): Params =>
   kind === 'qemu' ? { archive: volid, storage } : { ostemplate: volid, restore: true, storage, ...mounts }
 
-/** The same by hand. */
+/** The shell command that makes the same restore. */
 export function restoreLine(order: RestoreOrder, vmid: number | undefined, options: Params): string {
   const { kind, volid, storage, mounts, hostMounts = {} } = order
   const allOptions = shellOptions({ storage, ...mounts, ...options })
   if (kind === 'qemu') return `qmrestore ${quoteForShell(volid)} ${vmid ?? nextVmid} ${allOptions}`
+
   const source = `${quoteForShell(volid)} ${allOptions}`
   if (Object.keys(hostMounts).length === 0) return `pct restore ${vmid ?? nextVmid} ${source}`
   return `vmid=${vmid ?? nextVmid} && pct restore $vmid ${source} && pct set $vmid ${shellOptions(hostMounts)}`
@@ -78,6 +80,7 @@ export async function withRestoreRights<Step extends string, Payload extends Res
 ): Promise<GuestRef> {
   const { payload, job, root, effect, change } = context
   if (!needsRoot(payload)) return restore(context)
+
   const place = { host: payload.node, cluster: job.cluster }
   const proxmox = await logInAsRoot(root, place, await readRootPassword(context, step, place)).catch((error) => {
     // The text of this error is about joining a cluster.
@@ -85,12 +88,14 @@ export async function withRestoreRights<Step extends string, Payload extends Res
     const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1]
     throw hasSecondFactor ? new Refused('restore-second-factor', { vmid, id: backupId(payload) }) : error
   })
+
   try {
     const guest = await restore({
       ...context,
       proxmox,
-      effect: (name, look, round) => effect(name, { ...look, by: proxmox }, round),
+      effect: (name, options, round) => effect(name, { ...options, by: proxmox }, round),
     })
+
     const { hostMounts = {} } = payload
     const isDone = async (): Promise<boolean> => {
       const config = await proxmox.guestConfig(guest)
@@ -115,7 +120,9 @@ export function restoreCopy(
   const { kind, name, keepsMacs } = context.payload
   const copy = { [nameKey(kind)]: name, unique: !keepsMacs, onboot: false, protection: false, tags: 'restored' }
   const params = { ...restoreParams(context.payload), ...copy }
-  return withRestoreRights(context, 'create', (allowed) => createGuest(allowed, { kind, action: 'restore', params }))
+  return withRestoreRights(context, 'create', (authorized) =>
+    createGuest(authorized, { kind, action: 'restore', params }),
+  )
 }
 
 /** Reads the restored guest back, and warns of the settings for root that it lacks. */
@@ -125,6 +132,7 @@ export async function warnOfMissingSettings(
 ): Promise<string[]> {
   const { rootOnlyKeys = [] } = payload
   if (rootOnlyKeys.length === 0) return []
+
   const restored = findRootOnlyKeys(guest.kind, await proxmox.guestConfig(guest))
   const missing = rootOnlyKeys.filter((key) => !restored.includes(key))
   return missing.length === 0 ? [] : [fill(words.backups.notRestored, { keys: missing.join(', ') })]

@@ -35,23 +35,29 @@ export function forecastFrom(history: readonly StorageSample[]): Forecast {
   const newest = history.at(-1)
   if (!newest) return { kind: 'unknown', reason: 'short-history' }
   if (newest.usedBytes >= newest.totalBytes) return { kind: 'full' }
+
   const samples = history.filter(({ atSeconds }) => newest.atSeconds - atSeconds <= windowSeconds)
-  if (newest.atSeconds - samples[0]!.atSeconds < shortestHistorySeconds)
-    return { kind: 'unknown', reason: 'short-history' }
+  const historySeconds = newest.atSeconds - samples[0]!.atSeconds
+  if (historySeconds < shortestHistorySeconds) return { kind: 'unknown', reason: 'short-history' }
+
   const bytesPerDay = fitBytesPerSecond(samples) * daySeconds
   const daysLeft = (newest.totalBytes - newest.usedBytes) / bytesPerDay
   if (bytesPerDay <= 0 || daysLeft > horizonDays) return { kind: 'steady' }
-  return { kind: 'fills', fullAtMs: Math.round(newest.atSeconds + daysLeft * daySeconds) * 1000, daysLeft, bytesPerDay }
+
+  const fullAtMs = Math.round(newest.atSeconds + daysLeft * daySeconds) * 1000
+  return { kind: 'fills', fullAtMs, daysLeft, bytesPerDay }
 }
 
 /** The slope of the least-squares line through the samples. */
 function fitBytesPerSecond(samples: readonly StorageSample[]): number {
   const mean = (term: (sample: StorageSample) => number): number =>
     samples.reduce((sum, sample) => sum + term(sample), 0) / samples.length
+
   const meanSeconds = mean(({ atSeconds }) => atSeconds)
   const meanBytes = mean(({ usedBytes }) => usedBytes)
   const covariance = mean(({ atSeconds, usedBytes }) => (atSeconds - meanSeconds) * (usedBytes - meanBytes))
-  return covariance / mean(({ atSeconds }) => (atSeconds - meanSeconds) ** 2)
+  const variance = mean(({ atSeconds }) => (atSeconds - meanSeconds) ** 2)
+  return covariance / variance
 }
 
 const texts = {
@@ -73,10 +79,10 @@ const texts = {
 
 /** A part of a sentence, to follow the name or the usage of the storage. */
 export function describeForecast(forecast: Forecast, locale: Locale): string {
-  const own = texts[locale.language]
-  if (forecast.kind === 'unknown') return own[forecast.reason]
-  if (forecast.kind !== 'fills') return own[forecast.kind]
-  return fill(own.fills, {
+  const words = texts[locale.language]
+  if (forecast.kind === 'unknown') return words[forecast.reason]
+  if (forecast.kind !== 'fills') return words[forecast.kind]
+  return fill(words.fills, {
     day: formatDay(forecast.fullAtMs, locale),
     size: formatSize(Math.round(forecast.bytesPerDay)),
   })

@@ -10,13 +10,13 @@ export interface Iso {
   shared: boolean
 }
 
-const fileOf = ({ volid }: Pick<Iso, 'volid'>) => volid.slice(volid.lastIndexOf('/') + 1)
+const getFileName = ({ volid }: Pick<Iso, 'volid'>) => volid.slice(volid.lastIndexOf('/') + 1)
 
 /** Whether this is the file name or volume id of an image. */
 export const isIsoNamed = (image: Pick<Iso, 'volid'>, given: string): boolean =>
-  [image.volid, fileOf(image)].some((name) => name.toLowerCase() === given.toLowerCase())
+  [image.volid, getFileName(image)].some((name) => name.toLowerCase() === given.toLowerCase())
 
-const forIsos = (storages: readonly StorageOnNode[]) =>
+const filterIsoStorages = (storages: readonly StorageOnNode[]) =>
   storages.filter(({ content, status }) => content.includes('iso') && status === 'available')
 
 /** The ISO images that a node can use, shared storages first. */
@@ -27,7 +27,7 @@ export async function isosOn(
   signal?: AbortSignal,
 ): Promise<Iso[]> {
   const lists = await Promise.all(
-    forIsos(storages.filter((storage) => storage.node === node)).map(async ({ storage, shared }) => {
+    filterIsoStorages(storages.filter((storage) => storage.node === node)).map(async ({ storage, shared }) => {
       const images = await proxmox.storageContents(node, storage, 'iso', signal ? { signal } : undefined)
       return images.map(({ volid }) => ({ volid, storage, shared }))
     }),
@@ -42,8 +42,9 @@ export async function isosOn(
 export function findIso(images: readonly Iso[], given: string, node: string): Iso {
   const found = images.find((image) => isIsoNamed(image, given))
   if (found) return found
-  const close = closestMatches(given.slice(given.lastIndexOf('/') + 1), images.map(fileOf))
-  if (close.length > 0) throw new Refused('no-such-iso-near', { given, node, near: close.join(', ') })
+
+  const similarNames = closestMatches(given.slice(given.lastIndexOf('/') + 1), images.map(getFileName))
+  if (similarNames.length > 0) throw new Refused('no-such-iso-near', { given, node, near: similarNames.join(', ') })
   throw new Refused('no-such-iso', { given, node })
 }
 
@@ -53,9 +54,12 @@ export async function nodesWithIso(
   storages: readonly StorageOnNode[],
   given: string,
 ): Promise<string[]> {
-  const { volumes } = await readVolumes(proxmox, forIsos(storages), { content: 'iso' })
-  const found = volumes.filter(({ volume }) => isIsoNamed(volume, given))
-  const usable = forIsos(storages).filter((one) => found.some(({ storage }) => isSameStorage(storage, one)))
+  const { volumes } = await readVolumes(proxmox, filterIsoStorages(storages), { content: 'iso' })
+  const matches = volumes.filter(({ volume }) => isIsoNamed(volume, given))
+
+  // A shared storage was read through one node, but every node that has it can use the image.
+  const hasImage = (candidate: StorageOnNode) => matches.some(({ storage }) => isSameStorage(storage, candidate))
+  const usable = filterIsoStorages(storages).filter(hasImage)
   return [...new Set(usable.map(({ node }) => node))].sort()
 }
 
@@ -65,9 +69,10 @@ export async function findDrivers(
   storages: readonly StorageOnNode[],
   node: string,
 ): Promise<Iso | undefined> {
-  const there = forIsos(storages.filter((storage) => storage.node === node))
-  const { volumes } = await readVolumes(proxmox, there, { content: 'iso' })
-  const drivers = driversAmong(volumes.map(({ volume }) => volume.volid))
-  const found = volumes.find(({ volume }) => volume.volid === drivers)
+  const nodeStorages = filterIsoStorages(storages.filter((storage) => storage.node === node))
+  const { volumes } = await readVolumes(proxmox, nodeStorages, { content: 'iso' })
+
+  const driversVolid = driversAmong(volumes.map(({ volume }) => volume.volid))
+  const found = volumes.find(({ volume }) => volume.volid === driversVolid)
   return found && { volid: found.volume.volid, storage: found.storage.storage, shared: found.storage.shared }
 }

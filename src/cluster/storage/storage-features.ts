@@ -2,31 +2,30 @@
 
 import type { GuestRef, Version } from '../../proxmox/port.ts'
 
-const onDisksOfTheNode: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'zfspool'])
-const onAnyDisks: ReadonlySet<string> = new Set(['dir', 'lvm'])
-const forFilesOnly: ReadonlySet<string> = new Set(['cephfs', 'pbs'])
-const withoutClones: ReadonlySet<string> = new Set([...forFilesOnly, 'iscsi', 'iscsidirect', 'lvm'])
+const localOnlyTypes: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'zfspool'])
+const optionallySharedTypes: ReadonlySet<string> = new Set(['dir', 'lvm'])
+const fileOnlyTypes: ReadonlySet<string> = new Set(['cephfs', 'pbs'])
+const typesWithoutLinkedClones: ReadonlySet<string> = new Set([...fileOnlyTypes, 'iscsi', 'iscsidirect', 'lvm'])
+const typesWithSnapshots: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'rbd', 'zfs', 'zfspool'])
+const typesWithImageFiles: ReadonlySet<string> = new Set(['cifs', 'dir', 'glusterfs', 'nfs'])
 
 /** Whether all nodes access the same data. `possible`: if their disks are shared, which the setting `shared` says. */
 export function sharingOf(type: string): 'always' | 'possible' | 'never' {
-  if (onAnyDisks.has(type)) return 'possible'
-  return onDisksOfTheNode.has(type) ? 'never' : 'always'
+  if (optionallySharedTypes.has(type)) return 'possible'
+  return localOnlyTypes.has(type) ? 'never' : 'always'
 }
 
-/** Whether it can hold disks of guests. */
-export const canHoldDisks = (type: string): boolean => !forFilesOnly.has(type)
+/** Whether a storage of this type can hold disks of guests. */
+export const canHoldDisks = (type: string): boolean => !fileOnlyTypes.has(type)
 
 /** Whether this type has no linked clones. Those of image files are qcow2 images, which a container cannot use. */
 export const refusesLinks = (type: string, kind: GuestRef['kind']): boolean =>
-  withoutClones.has(type) || (kind === 'lxc' && withImageFiles.has(type))
+  typesWithoutLinkedClones.has(type) || (kind === 'lxc' && typesWithImageFiles.has(type))
 
-const withSnapshots: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'rbd', 'zfs', 'zfspool'])
-const withImageFiles: ReadonlySet<string> = new Set(['cifs', 'dir', 'glusterfs', 'nfs'])
-
-/** Whether its disks can have snapshots. `qcow2`: only disks of VMs in that format. */
+/** Whether disks on a storage of this type can have snapshots. `qcow2`: only disks of VMs in that format. */
 export function snapshotSupport(type: string): 'always' | 'qcow2' | 'never' {
-  if (withSnapshots.has(type)) return 'always'
-  return withImageFiles.has(type) ? 'qcow2' : 'never'
+  if (typesWithSnapshots.has(type)) return 'always'
+  return typesWithImageFiles.has(type) ? 'qcow2' : 'never'
 }
 
 /**
@@ -35,5 +34,7 @@ export function snapshotSupport(type: string): 'always' | 'qcow2' | 'never' {
  */
 export function prefersQcow2(key: string, type: string, { major, minor }: Pick<Version, 'major' | 'minor'>): boolean {
   if (snapshotSupport(type) !== 'qcow2') return false
-  return key !== 'tpmstate0' || major > 9 || (major === 9 && minor >= 1)
+
+  const supportsQcow2TpmState = major > 9 || (major === 9 && minor >= 1)
+  return key !== 'tpmstate0' || supportsQcow2TpmState
 }

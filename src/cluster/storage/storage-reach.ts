@@ -1,3 +1,5 @@
+/** Checks which nodes can use a storage, and describes the result for a chat message. */
+
 import { formatSize } from '../../core/args.ts'
 import { percentOf } from '../../core/cards/marks.ts'
 import { fill } from '../../core/language.ts'
@@ -10,9 +12,9 @@ import { readStorage } from './find-storage.ts'
 type Until = RunContext<never, WorkerWords>['until']
 
 /** A node mounts a new storage when it is asked for it, which can take some seconds. */
-const mountedWithinMs = 30_000
+const mountTimeoutMs = 30_000
 /** With less free space a storage counts as full. */
-const emptyShare = 0.01
+const minFreeRatio = 0.01
 
 /** Whether the nodes of a storage can use it, for a card. */
 export interface Reach {
@@ -35,42 +37,50 @@ export async function checkEveryNode(
 /** Asks every node that may use a storage whether it can: once, or with `until` again until it can. */
 export async function readReach(
   proxmox: Pick<Proxmox, 'storageState'>,
-  { storage, disabled, nodes: only }: StorageConfig,
-  { nodes, words, until = (ask) => ask() }: { nodes: readonly Node[]; words: Words; until?: Until },
+  { storage, disabled, nodes: allowedNodes }: StorageConfig,
+  { nodes, words, until = (read) => read() }: { nodes: readonly Node[]; words: Words; until?: Until },
 ): Promise<Reach> {
-  const { storage: say } = words
-  if (disabled) return { summary: say.disabled, fields: [], warnings: [] }
+  const { storage: texts } = words
+  if (disabled) return { summary: texts.disabled, fields: [], warnings: [] }
+
   const answers = await Promise.all(
     nodes
-      .filter(({ name }) => only?.includes(name) ?? true)
+      .filter(({ name }) => allowedNodes?.includes(name) ?? true)
       .map(async ({ name, status }) => ({
         node: name,
-        state: status === 'online' ? await waitUntilActive(name) : { active: false, line: say.offline },
+        state: status === 'online' ? await waitUntilActive(name) : { active: false, line: texts.offline },
       })),
   )
-  const count = answers.filter(({ state }) => state.active).length
+
+  const activeCount = answers.filter(({ state }) => state.active).length
   const isLimited = answers.length < nodes.length
-  const allReach = isLimited ? fill(say.onlyReach, { nodes: answers.map(({ node }) => node).join(', ') }) : say.allReach
+  const summaryIfAllActive = isLimited
+    ? fill(texts.onlyReach, { nodes: answers.map(({ node }) => node).join(', ') })
+    : texts.allReach
   return {
-    summary: count === answers.length ? allReach : fill(say.someReach, { count, all: answers.length }),
-    fields: answers.map(({ node, state }) => nodeField(node, state, say)),
+    summary:
+      activeCount === answers.length
+        ? summaryIfAllActive
+        : fill(texts.someReach, { count: activeCount, all: answers.length }),
+    fields: answers.map(({ node, state }) => toNodeField(node, state, texts)),
     warnings: answers.flatMap(({ node, state }) => {
-      if (!state.active) return [fill(say.warns, { node, storage, line: state.line ?? say.unsaid })]
-      return isFull(state) ? [fill(say.full, { node, storage, ...sizes(state) })] : []
+      if (!state.active) return [fill(texts.warns, { node, storage, line: state.line ?? texts.unsaid })]
+      return isFull(state) ? [fill(texts.full, { node, storage, ...formatSizes(state) })] : []
     }),
   }
 
-  /** The last answer. For a moment a new storage does not exist on every node. */
+  /** Returns the last state that was read. For a moment a new storage does not exist on every node. */
   async function waitUntilActive(node: string): Promise<StorageState> {
-    let last: StorageState = { active: false }
+    let state: StorageState = { active: false }
     await until(
       async () => {
-        last = await readState(proxmox, node, storage)
-        return last.active || (last.line !== undefined && !/does not exist/.test(last.line)) ? last : undefined
+        state = await readState(proxmox, node, storage)
+        const hasLastingError = state.line !== undefined && !/does not exist/.test(state.line)
+        return state.active || hasLastingError ? state : undefined
       },
-      { everyMs: 1000, withinMs: mountedWithinMs },
+      { everyMs: 1000, withinMs: mountTimeoutMs },
     )
-    return last
+    return state
   }
 }
 
@@ -84,7 +94,7 @@ export const readState = (
     .storageState(node, storage)
     .catch((error: unknown) => ({ active: false, line: error instanceof Error ? error.message : String(error) }))
 
-function nodeField(node: string, state: StorageState, words: Words['storage']): Field {
+function toNodeField(node: string, state: StorageState, words: Words['storage']): Field {
   const { active, free = 0, total } = state
   const field: Field = { name: node, value: describeState(state, words), tone: active ? 'good' : 'bad' }
   if (active && total) field.percent = percentOf(total - free, total)
@@ -94,8 +104,8 @@ function nodeField(node: string, state: StorageState, words: Words['storage']): 
 
 function describeState(state: StorageState, words: Words['storage']): string {
   if (!state.active) return fill(words.inactive, { line: state.line ?? words.unsaid })
-  return state.total === undefined ? words.active : fill(words.room, sizes(state))
+  return state.total === undefined ? words.active : fill(words.room, formatSizes(state))
 }
 
-const sizes = ({ free = 0, total = 0 }: StorageState) => ({ free: formatSize(free), total: formatSize(total) })
-const isFull = ({ free = 0, total }: StorageState) => total !== undefined && free < total * emptyShare
+const formatSizes = ({ free = 0, total = 0 }: StorageState) => ({ free: formatSize(free), total: formatSize(total) })
+const isFull = ({ free = 0, total }: StorageState) => total !== undefined && free < total * minFreeRatio

@@ -1,3 +1,5 @@
+/** Lets the bot read storage contents through a worker, because Proxmox shows no disks to the bot's read token. */
+
 import { randomUUID } from 'node:crypto'
 import type { Services } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
@@ -30,8 +32,10 @@ const plannedLine =
 
 async function readSubject(proxmox: Proxmox, subject: Subject): Promise<Listed> {
   if ('token' in subject) return { permissions: await proxmox.permissions() }
-  if ('storage' in subject)
+  if ('storage' in subject) {
     return { volumes: await proxmox.storageContents(subject.node, subject.storage, subject.content) }
+  }
+
   const lines = (await proxmox.backupConfig(subject.node, subject.volid)).match(plannedLine) ?? []
   return { config: lines.join('\n') }
 }
@@ -60,29 +64,31 @@ export const answerVolumeLists = (
 /** The service `volumes` of the bot. */
 export function openVolumeLists(installation: Installation): Pick<Services, 'volumes'> & { close(): Promise<void> } {
   const answers = new RemoteAnswers<string, Listed>(topic, installation)
+
   const ask = (cluster: string, subject: Subject, signal: AbortSignal | undefined): Promise<Listed | undefined> => {
     const question: Question = { ...subject, cluster, id: randomUUID() }
     return answers.ask(installation.seal.wrap(topic.queue, 'question', question), signal)
   }
-  const unread = (storages: string, listed: Listed | undefined): Refused =>
+  const toRefusal = (storages: string, listed: Listed | undefined): Refused =>
     new Refused('storages-unread', { storages }, { raw: listed && 'error' in listed ? listed.error : undefined })
+
   return {
     close: answers.close,
     volumes: (cluster) => ({
-      async storageContents(node, storage, content, o) {
-        const listed = await ask(cluster, { node, storage, content }, o?.signal)
+      async storageContents(node, storage, content, options) {
+        const listed = await ask(cluster, { node, storage, content }, options?.signal)
         if (listed && 'volumes' in listed) return listed.volumes
-        throw unread(storage, listed)
+        throw toRefusal(storage, listed)
       },
-      async permissions(o) {
-        const listed = await ask(cluster, { token: 'act' }, o?.signal)
+      async permissions(options) {
+        const listed = await ask(cluster, { token: 'act' }, options?.signal)
         if (listed && 'permissions' in listed) return listed.permissions
-        throw unread(cluster, listed)
+        throw toRefusal(cluster, listed)
       },
-      async backupConfig(node, volid, o) {
-        const listed = await ask(cluster, { node, volid }, o?.signal)
+      async backupConfig(node, volid, options) {
+        const listed = await ask(cluster, { node, volid }, options?.signal)
         if (listed && 'config' in listed) return listed.config
-        throw unread(volid, listed)
+        throw toRefusal(volid, listed)
       },
     }),
   }

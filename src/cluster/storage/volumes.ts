@@ -27,10 +27,14 @@ export async function readVolumes(
   { content, signal }: { content?: string | undefined; signal?: AbortSignal } = {},
 ): Promise<{ volumes: { storage: StorageOnNode; volume: Volume }[]; unread: Map<string, unknown> }> {
   const available = storages.filter(({ status }) => status === 'available')
-  const once = available.filter((one, i) => available.findIndex((other) => isSameStorage(other, one)) === i)
-  const missing = storages.filter((one) => !once.some((other) => isSameStorage(other, one)))
-  const unread = new Map<string, unknown>(missing.map((one) => [storageLabel(one), undefined]))
-  const lists = await requestEach(once, async (storage) => {
+  const distinct = available.filter(
+    (storage, index) => available.findIndex((other) => isSameStorage(other, storage)) === index,
+  )
+
+  const unavailable = storages.filter((storage) => !distinct.some((other) => isSameStorage(other, storage)))
+  const unread = new Map<string, unknown>(unavailable.map((storage) => [storageLabel(storage), undefined]))
+
+  const lists = await requestEach(distinct, async (storage) => {
     try {
       const volumes = await proxmox.storageContents(storage.node, storage.storage, content, signal ? { signal } : {})
       return volumes.map((volume) => ({ storage, volume }))
