@@ -98,10 +98,12 @@ export default defineCommand({
     const resources = await readResources(proxmox, signal)
     const task = await chooseTask(proxmox, resources, args.task)
     const { lines, total } = await readLastLines(proxmox, task, args.lines, signal)
+
     // A task about many guests, such as startall, ends with OK whatever happened to them.
     const hasFailedParts = task.exit === 'OK' && lines.some((line) => /\bfailed: |^ERROR: /.test(line))
     const hasProblem = hasFailedParts || (task.exit !== undefined && task.exit !== 'OK')
     const tone = hasFailedParts ? 'warning' : taskTone(task)
+
     const results = { good: say('good'), warning: say('warning'), bad: say('bad'), busy: say('busy') }
     return answer({
       title: say('title', {
@@ -127,11 +129,14 @@ export default defineCommand({
 async function chooseTask(proxmox: Proxmox, resources: Resources, given: string | undefined): Promise<Task> {
   const { cluster } = proxmox
   if (given === undefined) return findNewestTask(proxmox, resources, {})
+
   const isGuestName = guestsCalled(resources.guests, given).length > 0
   if (isTaskId(given) && !isGuestName) return findTask(proxmox, resources.nodes, given)
+
   const vmid = findTaskVmid(resources, given, cluster)
-  const guest = resources.guests.find((one) => one.vmid === vmid)
+  const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
   // While its node is offline, an older task from another node would pass for the newest one.
+  // `findNode` refuses an offline node.
   if (guest) findNode(resources.nodes, guest.node, cluster)
   return findNewestTask(proxmox, resources, { vmid })
 }

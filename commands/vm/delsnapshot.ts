@@ -59,6 +59,7 @@ export default defineCommand({
     const options = { snapshot: args.name }
     const plan = { values: options, warnings: [say('final')] }
     const shell = (guest: Guest) => `${guestCliName(guest)} delsnapshot ${guest.vmid} ${args.name}`
+
     const given = singleGuest(args)
     if (given === undefined) {
       return runOnSelection(context, await selectGuests(context), guestBulk, {
@@ -68,12 +69,14 @@ export default defineCommand({
         shell,
       })
     }
+
     const facts = await readUnlockedGuest(context, given)
     const { guest } = facts
-    findSnapshot(await proxmox.snapshots(guest, { signal }), args.name, guest.vmid)
-    return runOnGuest(context, facts, snapshotDelete.job({ ...toGuestId(guest), ...options }), {
-      ...plan,
-      shell: shell(guest),
-    })
+    const snapshots = await proxmox.snapshots(guest, { signal })
+    // This throws if the guest has no such snapshot.
+    findSnapshot(snapshots, args.name, guest.vmid)
+
+    const job = snapshotDelete.job({ ...toGuestId(guest), ...options })
+    return runOnGuest(context, facts, job, { ...plan, shell: shell(guest) })
   },
 })

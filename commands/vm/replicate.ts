@@ -73,21 +73,20 @@ export default defineCommand({
     const { args, proxmox, signal } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { vmid, node } = facts.guest
-    const [oldest] = (await proxmox.replicationRuns(node, { signal }))
+
+    const runs = await proxmox.replicationRuns(node, { signal })
+    const [oldest] = runs
       .filter((run) => run.vmid === vmid)
       .filter(({ target }) => (args.to ?? target).toLowerCase() === target.toLowerCase())
       .sort((a, b) => a.lastSyncSeconds - b.lastSyncSeconds)
     if (!oldest) throw new Refused('no-replication', { vmid })
     if (oldest.isDisabled && !args.enable) throw new Refused('replication-disabled', { vmid, target: oldest.target })
+
     const shellPrefix = args.enable ? shellLine`pvesr enable ${oldest.id} && ` : ''
-    return runOnGuest(
-      context,
-      facts,
-      guestReplicate.job({ ...toGuestId(facts.guest), replication: oldest.id, mayEnable: args.enable }),
-      {
-        values: { target: oldest.target },
-        shell: shellPrefix + shellLine`pvesr schedule-now ${oldest.id}`,
-      },
-    )
+    const job = guestReplicate.job({ ...toGuestId(facts.guest), replication: oldest.id, mayEnable: args.enable })
+    return runOnGuest(context, facts, job, {
+      values: { target: oldest.target },
+      shell: shellPrefix + shellLine`pvesr schedule-now ${oldest.id}`,
+    })
   },
 })

@@ -50,19 +50,22 @@ export default defineCommand({
     const words = services.words[asker.language]
     const { guest } = await readGuest(proxmox, args.guest, cluster, signal)
     const snapshots = (await proxmox.snapshots(guest, { signal })).reverse()
+
     const title = say('title', { guest: guestTitle(guest), count: snapshots.length })
-    if (!snapshots[0]) return answer({ title, actions: [guestButton('vm snapshot', guest.vmid, words)] })
-    const time = (seconds: number | undefined) => (seconds ? moment(seconds * 1000, asker) : '')
+    const [newest] = snapshots
+    if (!newest) return answer({ title, actions: [guestButton('vm snapshot', guest.vmid, words)] })
+
+    const formatTime = (seconds: number | undefined) => (seconds ? moment(seconds * 1000, asker) : '')
     return answer({
       title,
-      text: say('next', { vmid: guest.vmid, name: snapshots[0].name }),
+      text: say('next', { vmid: guest.vmid, name: newest.name }),
       table: {
         columns: [words.labels.name, say('taken'), words.labels.memory, words.guests.expires, say('description')],
         rows: snapshots.map(({ name, takenAt, hasMemory, description }) => [
           name,
-          time(takenAt),
+          formatTime(takenAt),
           hasMemory ? words.say.yes : words.say.no,
-          time(expiryIn(description)),
+          formatTime(expiryIn(description)),
           redact(withExpiry(description, undefined).slice(0, 255)),
         ]),
       },

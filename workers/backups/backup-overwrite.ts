@@ -55,16 +55,19 @@ export default defineWorker({
     const before = await step('read', async () => ({
       expiresAt: expiryIn((await proxmox.guestConfig(guest)).description),
     }))
-    await withRestoreRights(context, 'restore', async (allowed) => {
+
+    await withRestoreRights(context, 'restore', async (authorized) => {
       const send = async (): Promise<string> => {
         await findSameGuest(proxmox, payload, context.job.cluster)
-        return allowed.proxmox.createGuest(node, kind, { vmid, force: true, ...restoreParams(payload) })
+        return authorized.proxmox.createGuest(node, kind, { vmid, force: true, ...restoreParams(payload) })
       }
-      await runTask(allowed, 'restore', { guest, type: taskType(guest, 'restore'), send })
+      await runTask(authorized, 'restore', { guest, type: taskType(guest, 'restore'), send })
       return guest
     })
+
     // The backup brings its own description, with a date that people may have changed or removed since.
     await change('expiry', expiryChange(proxmox, guest, before.expiresAt))
+
     return step('check', async () => {
       const { name, status } = await proxmox.guestState(guest)
       return {

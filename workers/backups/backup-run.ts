@@ -32,6 +32,7 @@ export default defineWorker({
     const { payload, proxmox, step, words } = context
     const { storage, mode, vmid } = payload
     const guest = await locateGuest(context)
+
     // By default Proxmox would delete older backups according to the retention of the storage.
     const params = { storage, mode, compress: 'zstd', 'notes-template': '{{guestname}}', remove: false }
     const { starttime } = await runTask(context, 'backup', {
@@ -39,10 +40,12 @@ export default defineWorker({
       type: 'vzdump',
       send: () => proxmox.backUp(guest, params),
     })
+
     return step('check', async () => {
       const volumes = await proxmox.storageContents(guest.node, storage, 'backup')
       const backup = volumes.findLast((volume) => volume.vmid === vmid && (volume.ctime ?? 0) >= starttime)
       if (!backup) throw new Refused('not-there-after', { what: `${words.guests.backup} (${storage})` })
+
       return {
         values: { guest: guestTitle(payload), storage },
         fields: [

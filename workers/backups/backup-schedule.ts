@@ -27,24 +27,30 @@ export default defineWorker({
   },
   async run({ payload, proxmox, job, step, change, words }) {
     const comment = jobMarker(job.id)
-    const find = async () => (await proxmox.backupJobs()).find((one) => one.comment === comment)
+    const findCreated = async () => (await proxmox.backupJobs()).find((backupJob) => backupJob.comment === comment)
+
     const id = await step('name', async () => {
-      const numbers = (await proxmox.backupJobs()).map((one) => Number(/^quorum-(\d+)$/.exec(one.id)?.[1] ?? 0))
+      const numbers = (await proxmox.backupJobs()).map((backupJob) =>
+        Number(/^quorum-(\d+)$/.exec(backupJob.id)?.[1] ?? 0),
+      )
       return `quorum-${Math.max(0, ...numbers) + 1}`
     })
+
     await change('create', {
       call: 'POST /cluster/backup',
       id,
-      isDone: async () => (await find()) !== undefined,
+      isDone: async () => (await findCreated()) !== undefined,
       send: () => proxmox.createBackupJob({ ...payload, id, comment, 'notes-template': '{{guestname}}' }),
     })
+
     return step('check', async () => {
-      const created = await find()
+      const created = await findCreated()
       if (!created) throw new Refused('not-there-after', { what: id })
-      const next = created['next-run']
+
+      const nextRunSeconds = created['next-run']
       return {
         values: { id: created.id },
-        fields: optionalField(words.guests.nextRun, next && moment(next * 1000, job)),
+        fields: optionalField(words.guests.nextRun, nextRunSeconds && moment(nextRunSeconds * 1000, job)),
       }
     })
   },

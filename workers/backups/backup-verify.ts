@@ -76,6 +76,7 @@ export default defineWorker({
     const { result, warnings } = await boot()
     await deleteCopy(context, guest, () => isCreatedBy(proxmox, guest, job.id), 1)
     if (await isCreatedBy(proxmox, guest, job.id)) throw new Refused('still-set', { what: payload.name, vmid })
+
     return {
       values: { original: payload.original, result },
       fields: [{ name: 'VMID', value: say('deleted', { vmid }) }],
@@ -88,12 +89,14 @@ export default defineWorker({
         warnings: [say('shared', { keys: keys.join(', ') })],
       })
       if (payload.rootOnlyKeys) return notStarted(payload.rootOnlyKeys)
+
       await change('isolate', {
         call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
         id: String(vmid),
         isDone: isIsolated,
         send: async () => proxmox.updateGuest(guest, await readIsolation()),
       })
+
       const { shared, canAnswer } = await step('start', async () => {
         if (!(await isIsolated())) throw new Refused('not-there-after', { what: 'link_down=1' })
         const config = await proxmox.guestConfig(guest)
@@ -103,6 +106,7 @@ export default defineWorker({
         }
       })
       if (shared.length > 0) return notStarted(shared)
+
       await runTask(context, 'start', {
         guest,
         type: taskType(guest, 'start'),
@@ -114,21 +118,24 @@ export default defineWorker({
     async function waitForAgent() {
       const seconds = payload.timeoutSeconds
       let reason = ''
-      const ask = () =>
+      const askAgent = () =>
         proxmox.guestAddresses(guest).catch((error: Error) => {
           reason = error instanceof PveError ? error.text : error.message
           return undefined
         })
-      if (await until(ask, { everyMs: 2000, withinMs: seconds * 1000 })) return { result: say('booted'), warnings: [] }
+
+      const addresses = await until(askAgent, { everyMs: 2000, withinMs: seconds * 1000 })
+      if (addresses) return { result: say('booted'), warnings: [] }
       return { result: say('started'), warnings: [say('noAnswer', { seconds, reason })] }
     }
   },
   async cleanUp(context, upids) {
     const { payload, proxmox, job } = context
     const restores = upids.map(parseUpid).filter(({ type }) => type === taskType(payload, 'restore'))
-    const last = restores.sort((a, b) => a.starttime - b.starttime).at(-1)
-    if (!last || (await proxmox.nextId(Number(last.id))).free) return
-    const guest = { node: last.node, kind: payload.kind, vmid: Number(last.id) }
+    const lastRestore = restores.sort((a, b) => a.starttime - b.starttime).at(-1)
+    if (!lastRestore || (await proxmox.nextId(Number(lastRestore.id))).free) return
+
+    const guest = { node: lastRestore.node, kind: payload.kind, vmid: Number(lastRestore.id) }
     // A restore that fails or is interrupted leaves a VM without any settings.
     const isEmpty = async (): Promise<boolean> =>
       Object.keys(await proxmox.guestConfig(guest)).every((key) => key === 'digest')
@@ -149,6 +156,7 @@ async function deleteCopy(
     if (!(await isOurs())) throw new Refused('vmid-taken', { vmid: guest.vmid })
     return (await proxmox.guestState(guest)).status !== 'stopped'
   }
+
   if (await step('stop', isRunning, round)) {
     await runTask(context, 'stop', {
       guest,
@@ -157,6 +165,7 @@ async function deleteCopy(
       send: () => proxmox.guestPower(guest, 'stop'),
     })
   }
+
   await runTask(context, 'delete', {
     guest,
     round,

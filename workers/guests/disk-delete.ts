@@ -26,12 +26,15 @@ export default defineWorker({
     const { payload, proxmox, step, change } = context
     const { disk, volid, digest, vmid } = payload
     const guest = await locateGuest(context)
+
     await change('delete', {
       call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
       id: String(vmid),
-      isDone: async () => parseConfig(await proxmox.guestConfig(guest)).unusedDisks.every((one) => one.volid !== volid),
+      isDone: async () =>
+        parseConfig(await proxmox.guestConfig(guest)).unusedDisks.every((unused) => unused.volid !== volid),
       send: () => proxmox.updateGuest(guest, { delete: disk, digest }),
     })
+
     return step('check', async () => {
       if (await findVolume(proxmox, guest.node, volid)) throw new Refused('still-set', { what: volid, vmid })
       return { values: { guest: guestTitle(payload), volid } }

@@ -39,14 +39,18 @@ export default defineWorker({
     const { payload, proxmox, step } = context
     const { disk, storage, format, digest } = payload
     const guest = await locateGuest(context)
+
     const send = () => proxmox.moveDisk(guest, disk, { storage, format, digest, delete: true })
     await runTask(context, 'move', { guest, type: guest.kind === 'qemu' ? 'qmmove' : 'move_volume', send })
+
     return step('check', async () => {
       const { drives } = parseConfig(await proxmox.guestConfig(guest))
       const moved = drives.filter((drive) => 'volid' in drive).find(({ key }) => key === disk)
       if (moved?.storage !== storage) throw new Refused('not-there-after', { what: `${disk}: ${storage}` })
-      if (format !== undefined && formatOf(moved) !== format)
+      if (format !== undefined && formatOf(moved) !== format) {
         throw new Refused('not-there-after', { what: `${disk}: ${format}` })
+      }
+
       return { values: { guest: guestTitle(payload), disk, storage } }
     })
   },

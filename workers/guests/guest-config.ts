@@ -34,9 +34,10 @@ export default defineWorker({
     const { payload, proxmox, step, change, say, words } = context
     const { changes, digest } = payload
     const guest = await locateGuest(context)
+
     const findMissing = async () => {
       const config = await proxmox.guestConfig(guest)
-      return changes.find((one) => !hasChange(config, one))
+      return changes.find((setting) => !hasChange(config, setting))
     }
     await change('change', {
       call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
@@ -44,6 +45,7 @@ export default defineWorker({
       isDone: async () => !(await findMissing()),
       send: () => proxmox.updateGuest(guest, { ...paramsOfChanges(changes), digest }),
     })
+
     return step('check', async () => {
       const [missing, pending, { status }] = await Promise.all([
         findMissing(),
@@ -51,14 +53,16 @@ export default defineWorker({
         proxmox.guestState(guest),
       ])
       if (missing) throw new Refused('not-there-after', { what: `${missing.label}: ${missing.after}` })
+
       const values = { guest: guestTitle(payload) }
       if (status === 'stopped') return { values }
-      const isPending = ({ key }: ConfigChange) => isCloudInitKey(key) || pending.some((one) => one.key === key)
+
+      const isPending = ({ key }: ConfigChange) => isCloudInitKey(key) || pending.some((entry) => entry.key === key)
       return {
         values,
-        fields: changes.map((one) => ({
-          name: one.label,
-          value: say(isPending(one) ? 'pending' : 'live', { change: `${one.before} → ${one.after}` }),
+        fields: changes.map((setting) => ({
+          name: setting.label,
+          value: say(isPending(setting) ? 'pending' : 'live', { change: `${setting.before} → ${setting.after}` }),
         })),
         actions: changes.some(isPending) ? [guestButton('vm reboot', guest.vmid, words)] : [],
       }
@@ -68,12 +72,14 @@ export default defineWorker({
   async leftovers({ payload, proxmox, job, say }) {
     const guest = findGuest((await proxmox.resources()).guests, String(payload.vmid), job.cluster)
     const [config, pending] = await Promise.all([proxmox.guestConfig(guest), proxmox.pendingChanges(guest)])
-    const made = payload.changes
-      .filter((one) => hasChange(config, one))
+
+    const descriptions = payload.changes
+      .filter((setting) => hasChange(config, setting))
       .map(({ key, label, after }) =>
-        say(pending.some((one) => one.key === key) ? 'pending' : 'live', { change: `${label}: ${after}` }),
+        say(pending.some((entry) => entry.key === key) ? 'pending' : 'live', { change: `${label}: ${after}` }),
       )
-    const mayHaveAllocated = payload.changes.some((one) => diskKey.test(one.key) && !hasChange(config, one))
-    return mayHaveAllocated ? [...made, ...(await describeLeftCopies({ payload, proxmox, job }))] : made
+
+    const mayHaveAllocated = payload.changes.some((setting) => diskKey.test(setting.key) && !hasChange(config, setting))
+    return mayHaveAllocated ? [...descriptions, ...(await describeLeftCopies({ payload, proxmox, job }))] : descriptions
   },
 })

@@ -63,6 +63,7 @@ export default defineWorker({
       if (state.status !== 'stopped') throw new Refused('still-running', { name, vmid })
       return { node: guest.node }
     })
+
     const upid = await effect('delete', {
       node,
       types: [kind === 'qemu' ? 'qmdestroy' : 'vzdestroy'],
@@ -70,6 +71,7 @@ export default defineWorker({
       send: () => proxmox.deleteGuest({ node, kind, vmid }, { purge: true, 'destroy-unreferenced-disks': true }),
     })
     await follow('delete', upid)
+
     return step('check', async () => {
       const isGone = async () => {
         const { guests } = await proxmox.resources()

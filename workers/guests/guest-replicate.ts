@@ -60,10 +60,12 @@ export default defineWorker({
     const { replication: id } = payload
     const { node } = await locateGuest(context)
     const readRun = async (): Promise<ReplicationRun> => {
-      const run = (await proxmox.replicationRuns(node)).find((one) => one.id === id)
+      const runs = await proxmox.replicationRuns(node)
+      const run = runs.find((candidate) => candidate.id === id)
       if (!run) throw new Refused('not-there-after', { what: id })
       return run
     }
+
     if (payload.mayEnable) {
       await change('enable', {
         call: `PUT /cluster/replication/${id}`,
@@ -71,6 +73,7 @@ export default defineWorker({
         send: () => proxmox.enableReplication(id),
       })
     }
+
     const hasBegun = ({ lastTrySeconds }: ReplicationRun): boolean => lastTrySeconds >= job.ordered.at
     await change('schedule', {
       call: `POST /nodes/${node}/replication/${id}/schedule_now`,
@@ -81,6 +84,7 @@ export default defineWorker({
       },
       send: () => proxmox.scheduleReplication(node, id),
     })
+
     return step('wait', async () => {
       const findEnded = async (): Promise<ReplicationRun | undefined> => {
         const run = await readRun()
@@ -89,6 +93,7 @@ export default defineWorker({
       const ended = await until(findEnded, { everyMs: 2000, withinMs: waitMinutes * 60_000 })
       if (!ended) throw new Refused('replication-slow', { minutes: waitMinutes })
       if (ended.hasFailed) throw new Refused('replication-failed', { node, id }, { raw: ended.error })
+
       return { values: { guest: guestTitle(payload), target: ended.target } }
     })
   },

@@ -10,7 +10,7 @@ import {
 import { Refused } from '../../src/core/errors.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-const convertsWithinMs = 120_000
+const conversionTimeoutMs = 120_000
 
 /** Converts a stopped guest to a template. Proxmox names no task for containers, so the configuration is watched instead. */
 export default defineWorker({
@@ -31,19 +31,24 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, step, change, until, words } = context
     const guest = await locateGuest(context)
+
     const isDone = async () => (await proxmox.guestConfig(guest)).template === '1'
     const send = () => proxmox.convertToTemplate(guest)
-    if (guest.kind === 'qemu')
+    if (guest.kind === 'qemu') {
       await runTask(context, 'convert', { guest, type: 'qmtemplate', send: async () => (await send())! })
-    else
+    } else {
       await change('convert', { call: 'POST /nodes/{node}/lxc/{vmid}/template', id: String(guest.vmid), isDone, send })
+    }
+
     return step('check', async () => {
       const isConverted = await until(async () => (await isDone()) || undefined, {
         everyMs: 1000,
-        withinMs: convertsWithinMs,
+        withinMs: conversionTimeoutMs,
       })
-      if (!isConverted)
+      if (!isConverted) {
         throw new Refused('not-there-after', { what: `${guestTitle(payload)}: ${words.guestStates.template}` })
+      }
+
       return { values: { guest: guestTitle(payload) }, actions: [guestButton('vm clone', guest.vmid, words)] }
     })
   },

@@ -37,6 +37,7 @@ export default defineWorker({
     const { key, digest } = payload
     const guest = await locateGuest(context)
     const isDone = async () => (await proxmox.guestConfig(guest))[key] === undefined
+
     const place = { host: guest.node, cluster: job.cluster }
     const asRoot = await logInAsRoot(root, place, await readRootPassword(context, 'password', place))
     try {
@@ -49,10 +50,14 @@ export default defineWorker({
     } finally {
       await asRoot.close()
     }
+
     return step('check', async () => {
       if (!(await isDone())) throw new Refused('still-set', { what: key, vmid: guest.vmid })
+
       const values = { guest: guestTitle(payload), key }
-      if (!(await proxmox.pendingChanges(guest)).some((one) => one.key === key)) return { values }
+      const pendingChanges = await proxmox.pendingChanges(guest)
+      if (!pendingChanges.some((pending) => pending.key === key)) return { values }
+
       return { values, warnings: [say('pending', values)], actions: [guestButton('vm reboot', guest.vmid, words)] }
     })
   },

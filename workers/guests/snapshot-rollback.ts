@@ -14,7 +14,7 @@ import { Refused } from '../../src/core/errors.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** The task ends before the guest has started, and its configuration can stay locked for 30 s. */
-const startsWithinMs = 60_000
+const startTimeoutMs = 60_000
 
 /** Rolls a guest back to a snapshot. */
 export default defineWorker({
@@ -38,13 +38,17 @@ export default defineWorker({
     const { payload, proxmox, step, until, say, words } = context
     const { snapshot, start } = payload
     const guest = await locateGuest(context)
+
     const send = () => proxmox.rollBack(guest, snapshot, { start: start || undefined })
     await runTask(context, 'rollback', { guest, type: taskType(guest, 'rollback'), send })
+
     return step('check', async () => {
-      if (!(await readGuestSnapshot(proxmox, guest, snapshot))?.isCurrent)
-        throw new Refused('not-there-after', { what: snapshot })
+      const target = await readGuestSnapshot(proxmox, guest, snapshot)
+      if (!target?.isCurrent) throw new Refused('not-there-after', { what: snapshot })
+
       const isRunning = async () => (await proxmox.guestState(guest)).status === 'running' || undefined
-      if (start) await until(isRunning, { everyMs: 1000, withinMs: startsWithinMs })
+      if (start) await until(isRunning, { everyMs: 1000, withinMs: startTimeoutMs })
+
       const { status } = await proxmox.guestState(guest)
       return {
         values: { guest: guestTitle(payload), snapshot },

@@ -35,8 +35,10 @@ export default defineWorker({
       if (found && found.type !== type) throw new Refused('storage-other', { id, type: found.type })
       return found === undefined
     }
-    // Not a step: it is checked again after a crash.
+
+    // This is not a step, so that it is checked again after a crash.
     if (!(await isRemoved())) await refuseUsedStorage(proxmox, id)
+
     await change('remove', {
       call: 'DELETE /storage/{storage}',
       id,

@@ -46,8 +46,10 @@ export default defineWorker({
       digest,
     }
     const isChanged = async () => Object.keys(changedSettings(await readStorage(proxmox, storage), set)).length === 0
-    // Not a step: it is checked again after a crash.
+
+    // This is not a step, so that it is checked again after a crash.
     if (!(await isChanged())) await refuseUsedStorage(proxmox, storage, { changes: set })
+
     await change('update', {
       call: 'PUT /storage/{storage}',
       id: storage,

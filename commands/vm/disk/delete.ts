@@ -72,8 +72,10 @@ export default defineCommand({
     const { guest, config, tool } = facts
     const { vmid } = guest
     const { disks, isProtected } = parseConfig(config)
-    if (disks.some(({ key }) => key === args.disk && key !== 'rootfs'))
-      throw new Refused('disk-attached', { vmid, disk: args.disk })
+
+    const isAttached = disks.some(({ key }) => key === args.disk && key !== 'rootfs')
+    if (isAttached) throw new Refused('disk-attached', { vmid, disk: args.disk })
+
     const disk = findUnusedDisk(facts, args.disk)
     const { key, volid } = disk
     if (isProtected) throw new Refused('guest-protected', { vmid })
@@ -88,18 +90,17 @@ export default defineCommand({
       )
       if (used) throw new Refused('disk-used-elsewhere', { volid, other: other.guest.vmid, disk: used.key })
     }
+
     const warnings = [say('forGood')]
-    if (configs.length < others.length) warnings.push(say('unread', { count: others.length - configs.length }))
-    return runOnGuest(
-      context,
-      facts,
-      diskDelete.job({ ...toGuestId(guest), disk: key, volid, digest: config.digest }),
-      {
-        values: { disk: key },
-        shows: [{ name: key, value: volid }],
-        warnings,
-        shell: `${tool} set ${vmid} --delete ${key}`,
-      },
-    )
+    const unreadCount = others.length - configs.length
+    if (unreadCount > 0) warnings.push(say('unread', { count: unreadCount }))
+
+    const job = diskDelete.job({ ...toGuestId(guest), disk: key, volid, digest: config.digest })
+    return runOnGuest(context, facts, job, {
+      values: { disk: key },
+      shows: [{ name: key, value: volid }],
+      warnings,
+      shell: `${tool} set ${vmid} --delete ${key}`,
+    })
   },
 })
