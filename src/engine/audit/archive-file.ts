@@ -27,16 +27,17 @@ export async function writeEntries(path: string, entries: AsyncIterable<TrailEnt
 export async function* readEntries(file: FileHandle, onDamage: () => void): AsyncGenerator<TrailEntry> {
   const unzipped = createGunzip({ chunkSize: chunkBytes })
   connect(file.createReadStream({ highWaterMark: chunkBytes }), unzipped, () => {})
-  let rest: Uint8Array = Buffer.alloc(0)
+
+  let partialLine: Uint8Array = Buffer.alloc(0)
   try {
     for await (const chunk of unzipped as AsyncIterable<Buffer>) {
-      const bytes = Buffer.concat([rest, chunk])
+      const bytes = Buffer.concat([partialLine, chunk])
       let from = 0
       for (let to = bytes.indexOf(lineBreak); to >= 0; to = bytes.indexOf(lineBreak, from)) {
         yield fromLine(bytes.subarray(from, to))
         from = to + 1
       }
-      rest = bytes.subarray(from)
+      partialLine = bytes.subarray(from)
     }
   } catch {
     onDamage()
@@ -51,6 +52,7 @@ async function* toChunks(entries: AsyncIterable<TrailEntry>): AsyncGenerator<Buf
     lines.push(line)
     size += line.length
     if (size < chunkBytes) continue
+
     yield Buffer.concat(lines)
     lines = []
     size = 0
@@ -63,19 +65,19 @@ async function* toChunks(entries: AsyncIterable<TrailEntry>): AsyncGenerator<Buf
  * divide the line.
  */
 function toLine({ id, prev, mac, entry }: TrailEntry): Buffer {
-  const word = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1').replace(/\s/g, '_')
+  const formatMac = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1').replace(/\s/g, '_')
   const text = entry.includes(lineBreak) ? entry.map((byte) => (byte === lineBreak ? space : byte)) : entry
-  return Buffer.concat([Buffer.from(`${id} ${word(prev)} ${word(mac)} `, 'latin1'), text, Buffer.from('\n')])
+  return Buffer.concat([Buffer.from(`${id} ${formatMac(prev)} ${formatMac(mac)} `, 'latin1'), text, Buffer.from('\n')])
 }
 
 function fromLine(line: Buffer): TrailEntry {
-  const first = line.indexOf(space)
-  const second = line.indexOf(space, first + 1)
-  const third = line.indexOf(space, second + 1)
+  const idEnd = line.indexOf(space)
+  const prevEnd = line.indexOf(space, idEnd + 1)
+  const macEnd = line.indexOf(space, prevEnd + 1)
   return {
-    id: line.toString('latin1', 0, first),
-    prev: line.subarray(first + 1, second),
-    mac: line.subarray(second + 1, third),
-    entry: line.subarray(third + 1),
+    id: line.toString('latin1', 0, idEnd),
+    prev: line.subarray(idEnd + 1, prevEnd),
+    mac: line.subarray(prevEnd + 1, macEnd),
+    entry: line.subarray(macEnd + 1),
   }
 }

@@ -10,9 +10,12 @@ interface RecentEntries {
   recent(from?: string, until?: string): AsyncIterable<TrailEntry>
 }
 
+/** It is a conflict if another process has written the same version of a month first. */
+type UpdateOutcome = 'up-to-date' | 'conflict'
+
 const floorFile = 'floor'
-const draftLivesMs = 3600_000
-const mostTries = 5
+const maxDraftAgeMs = 3600_000
+const maxOpenAttempts = 5
 
 /**
  * The audit trail in files on this host, one for each month (UTC). They have every entry that was in Redis while this host
@@ -36,7 +39,7 @@ export class Archive {
   /** The months that have a file, oldest first. */
   async months(): Promise<string[]> {
     const oldest = (await this.#readFloor())?.month ?? ''
-    const months = (await this.#files()).map(({ month }) => month)
+    const months = (await this.#listFiles()).map(({ month }) => month)
     return [...new Set(months)].filter((month) => month >= oldest).sort()
   }
 
@@ -49,12 +52,12 @@ export class Archive {
   /** The entries of all months, or those since a time (ms). */
   async *entries({ since = 0, onDamage }: { since?: number; onDamage?: (file: string) => void }) {
     for (const month of await this.months()) {
-      if (endOf(month) <= since) continue
+      if (getMonthEndMs(month) <= since) continue
       for await (const entry of this.month(month, onDamage)) if (timeOf(entry.id) >= since) yield entry
     }
   }
 
-  /** The newest entry that was deleted because of its age. Undefined: none was. */
+  /** The newest entry that was deleted because of its age, if there is one. */
   async floor(): Promise<Head | undefined> {
     return (await this.#readFloor())?.head
   }
@@ -63,34 +66,43 @@ export class Archive {
   async update(log: RecentEntries): Promise<void> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
     await this.#deleteOldDrafts()
-    for (let from = '-'; ; ) {
+
+    let from = '-'
+    for (;;) {
       const next = await first(log.recent(from))
       if (!next) return
+
       const month = new Date(timeOf(next.id)).toISOString().slice(0, 7)
-      const start = from
-      while (!(await this.#updateMonth(month, log.recent(start, String(endOf(month) - 1)))));
-      from = String(endOf(month))
+      const monthEndMs = getMonthEndMs(month)
+      let outcome: UpdateOutcome
+      do {
+        outcome = await this.#updateMonth(month, log.recent(from, String(monthEndMs - 1)))
+      } while (outcome === 'conflict')
+
+      from = String(monthEndMs)
     }
   }
 
   /** Deletes the months that ended before `time` (ms), and returns how many entries they had. */
   async deleteBefore(time: number): Promise<number> {
     const months = await this.months()
-    const kept = months.find((month) => endOf(month) > time)
-    if (kept === undefined || kept === months[0]) return 0
-    const oldest = await first(this.#signedOf(months[0]!))
-    const next = await first(this.#signedOf(kept))
+    const firstKeptMonth = months.find((month) => getMonthEndMs(month) > time)
+    if (firstKeptMonth === undefined || firstKeptMonth === months[0]) return 0
+
+    const oldest = await first(this.#readSignedEntries(months[0]!))
+    const next = await first(this.#readSignedEntries(firstKeptMonth))
     if (!oldest || !next) return 0
-    await this.#writeFloor(kept, headOf({ seq: next.seq - 1, mac: next.prev }))
-    for (const { month, name } of await this.#files()) {
-      if (month < kept) await rm(join(this.#folder, name), { force: true })
+
+    await this.#writeFloor(firstKeptMonth, headOf({ seq: next.seq - 1, mac: next.prev }))
+    for (const { month, name } of await this.#listFiles()) {
+      if (month < firstKeptMonth) await rm(join(this.#folder, name), { force: true })
     }
     return next.seq - oldest.seq
   }
 
-  /** False if another process has written the same version first. */
-  async #updateMonth(month: string, recent: AsyncIterable<TrailEntry>): Promise<boolean> {
+  async #updateMonth(month: string, recent: AsyncIterable<TrailEntry>): Promise<UpdateOutcome> {
     const { version, name, file } = await this.#open(month)
+
     let isDamaged = false
     const onDamage = () => {
       isDamaged = true
@@ -99,11 +111,13 @@ export class Archive {
     const onChange = () => {
       isChanged = true
     }
-    const old = file ? readEntries(file, onDamage) : none()
+
+    const archived = file ? readEntries(file, onDamage) : noEntries()
     const draft = join(this.#folder, `${randomUUID()}.draft`)
     try {
-      await writeEntries(draft, this.#merge(old, recent, onChange))
-      if (!isChanged) return true
+      await writeEntries(draft, this.#merge(archived, recent, onChange))
+      if (!isChanged) return 'up-to-date'
+
       // Somebody may still want to repair it by hand.
       if (isDamaged) await link(join(this.#folder, name), join(this.#folder, `${name}.damaged`)).catch(() => {})
       return await this.#publish(draft, month, version + 1)
@@ -114,83 +128,96 @@ export class Archive {
     }
   }
 
-  /** The entries of both, by id. If the two copies of an entry differ, the one whose signature is right counts. */
-  async *#merge(old: AsyncIterable<TrailEntry>, recent: AsyncIterable<TrailEntry>, onChange: () => void) {
-    const others = recent[Symbol.asyncIterator]()
-    let other = await others.next()
-    for await (const entry of old) {
-      for (; !other.done && isBefore(other.value.id, entry.id); other = await others.next()) {
+  /** Merges both sequences by id. If the two copies of an entry differ, the one whose signature is right counts. */
+  async *#merge(archived: AsyncIterable<TrailEntry>, recent: AsyncIterable<TrailEntry>, onChange: () => void) {
+    const recentEntries = recent[Symbol.asyncIterator]()
+    let next = await recentEntries.next()
+
+    for await (const entry of archived) {
+      while (!next.done && isBefore(next.value.id, entry.id)) {
         onChange()
-        yield other.value
+        yield next.value
+        next = await recentEntries.next()
       }
-      let best = entry
-      if (!other.done && other.value.id === entry.id) {
-        if (!isSame(other.value, entry) && !this.#chain.open(entry) && this.#chain.open(other.value)) best = other.value
-        other = await others.next()
+
+      let chosen = entry
+      if (!next.done && next.value.id === entry.id) {
+        if (this.#isRepairedBy(entry, next.value)) chosen = next.value
+        next = await recentEntries.next()
       }
-      if (best !== entry) onChange()
-      yield best
+      if (chosen !== entry) onChange()
+      yield chosen
     }
-    for (; !other.done; other = await others.next()) {
+
+    while (!next.done) {
       onChange()
-      yield other.value
+      yield next.value
+      next = await recentEntries.next()
     }
   }
 
-  async #publish(draft: string, month: string, version: number): Promise<boolean> {
+  #isRepairedBy(archived: TrailEntry, recent: TrailEntry): boolean {
+    if (isSameEntry(recent, archived)) return false
+    return !this.#chain.open(archived) && Boolean(this.#chain.open(recent))
+  }
+
+  async #publish(draft: string, month: string, version: number): Promise<UpdateOutcome> {
     try {
       await link(draft, join(this.#folder, `${month}.${version}.gz`))
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false
+      if ((error as NodeJS.ErrnoException).code === 'EEXIST') return 'conflict'
       throw error
     }
-    await this.#sync()
-    const files = (await this.#files()).filter((file) => file.month === month)
+    await this.#syncFolder()
+
+    const files = (await this.#listFiles()).filter((file) => file.month === month)
     // If this process was frozen, others may have replaced and deleted this version before it was written here.
-    if (files.some((file) => file.version > version)) return false
+    if (files.some((file) => file.version > version)) return 'conflict'
+
     for (const old of files) if (old.version < version) await rm(join(this.#folder, old.name), { force: true })
-    return true
+    return 'up-to-date'
   }
 
-  /** Opens the newest version of a month. Version 0, without a file: there is none. */
+  /** Opens the newest version of a month. A month that has no file yet has version 0. */
   async #open(month: string): Promise<{ version: number; name: string; file?: FileHandle }> {
-    for (let tries = 1; ; tries++) {
-      const files = (await this.#files()).filter((file) => file.month === month)
+    for (let attempt = 1; ; attempt++) {
+      const files = (await this.#listFiles()).filter((file) => file.month === month)
       const newest = files.sort((a, b) => b.version - a.version)[0]
       if (!newest) return { version: 0, name: '' }
+
       try {
         return { ...newest, file: await open(join(this.#folder, newest.name)) }
       } catch (error) {
         // It was replaced in this moment, or is a link to a file that does not exist.
-        if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || tries === mostTries) throw error
+        if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || attempt === maxOpenAttempts) throw error
       }
     }
   }
 
-  async #files(): Promise<{ month: string; version: number; name: string }[]> {
-    return (await this.#names()).flatMap((name) => {
+  async #listFiles(): Promise<{ month: string; version: number; name: string }[]> {
+    return (await this.#listNames()).flatMap((name) => {
       const [, month, version] = /^(\d{4}-\d\d)\.(\d{1,9})\.gz$/.exec(name) ?? []
       return month === undefined ? [] : [{ month, version: Number(version), name }]
     })
   }
 
-  async #names(): Promise<string[]> {
+  async #listNames(): Promise<string[]> {
     return readdir(this.#folder).catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return []
       throw error
     })
   }
 
-  /** Files that were being written when a process was killed. */
+  /** Deletes files that were being written when a process was killed. */
   async #deleteOldDrafts(): Promise<void> {
-    for (const name of await this.#names()) {
+    for (const name of await this.#listNames()) {
       const path = join(this.#folder, name)
-      const isOld = async () => Date.now() - (await stat(path)).mtimeMs > draftLivesMs
+      const isOld = async () => Date.now() - (await stat(path)).mtimeMs > maxDraftAgeMs
       if (name.endsWith('.draft') && (await isOld().catch(() => false))) await rm(path, { force: true })
     }
   }
 
-  async *#signedOf(month: string): AsyncGenerator<{ seq: number; prev: string }> {
+  async *#readSignedEntries(month: string): AsyncGenerator<{ seq: number; prev: string }> {
     for await (const entry of this.month(month)) {
       const record = this.#chain.open(entry)
       if (record) yield { seq: record.seq, prev: Buffer.from(entry.prev).toString() }
@@ -209,11 +236,11 @@ export class Archive {
     const draft = join(this.#folder, `${randomUUID()}.draft`)
     await writeFile(draft, `${month} ${this.#chain.sealFloor(head)}\n`, { mode: 0o600, flush: true })
     await rename(draft, join(this.#folder, floorFile))
-    await this.#sync()
+    await this.#syncFolder()
   }
 
   /** Makes new names in the folder survive a power failure. */
-  async #sync(): Promise<void> {
+  async #syncFolder(): Promise<void> {
     const folder = await open(this.#folder)
     await folder.sync().finally(() => folder.close())
   }
@@ -229,18 +256,18 @@ export function isBefore(id: string, other: string): boolean {
 }
 
 /** The first moment after a month, in milliseconds. */
-function endOf(month: string): number {
+function getMonthEndMs(month: string): number {
   const [year, number] = month.split('-').map(Number)
   return Date.UTC(year!, number!)
 }
 
-const isSame = (a: TrailEntry, b: TrailEntry): boolean =>
+const isSameEntry = (a: TrailEntry, b: TrailEntry): boolean =>
   (['entry', 'prev', 'mac'] as const).every((part) => Buffer.compare(a[part], b[part]) === 0)
 
-/** The first of them; undefined if there is none. */
+/** Returns the first item and closes the iterator. */
 export async function first<T>(items: AsyncIterable<T>): Promise<T | undefined> {
   for await (const item of items) return item
   return undefined
 }
 
-async function* none(): AsyncGenerator<never> {}
+async function* noEntries(): AsyncGenerator<never> {}

@@ -1,3 +1,5 @@
+/** Verifies the archived audit trail. Its entries form a signed chain, and a head names one by its number and signature. */
+
 import type { AuditFault, AuditRange, AuditVerdict, Head } from '../../core/audit.ts'
 import { type Archive, isBefore } from './archive.ts'
 import { type Chain, emptyHead, splitHead } from './chain.ts'
@@ -10,9 +12,11 @@ interface Options {
   oldestId?: string | undefined
   /** Heads to compare with. */
   heads: readonly Head[]
-  /** Those of them that this host has saved, at each start and each day. */
+  /** The heads that this host has saved, at each start and each day. */
   savedHeads: readonly Head[]
 }
+
+const isGap = ({ code }: AuditFault) => code === 'missing' || code === 'cut'
 
 /**
  * Checks the files of this host. `entries` are those that are no longer in Redis. Some may be `absent` without a fault: the
@@ -23,36 +27,39 @@ export async function verifyArchive(
   archive: Archive,
   { floor = emptyHead, oldestId, heads, savedHeads }: Options,
 ): Promise<AuditVerdict & { absent: AuditRange[] }> {
-  const last = splitHead(floor).seq
-  const older = heads.filter((head) => splitHead(head).seq < last)
+  const lastDeletedSeq = splitHead(floor).seq
+  const olderHeads = heads.filter((head) => splitHead(head).seq < lastDeletedSeq)
+
   const damaged: AuditFault[] = []
-  let entries = 0
-  async function* stored() {
+  let archivedOnlyCount = 0
+  async function* readAndCountEntries() {
     const onDamage = (file: string) => void damaged.push({ code: 'damaged', from: 0, to: 0, file })
     for await (const entry of archive.entries({ onDamage })) {
-      if (oldestId === undefined || isBefore(entry.id, oldestId)) entries += 1
+      if (oldestId === undefined || isBefore(entry.id, oldestId)) archivedOnlyCount += 1
       yield entry
     }
   }
-  const required = last === 0 ? [] : [...older, floor]
-  const verdict = await verify(chain, stored(), { floor: await archive.floor(), heads: required })
-  const isGap = ({ code }: AuditFault) => code === 'missing' || code === 'cut'
-  // Newer ones are still in Redis, and are copied again.
+
+  const requiredHeads = lastDeletedSeq === 0 ? [] : [...olderHeads, floor]
+  const verdict = await verify(chain, readAndCountEntries(), { floor: await archive.floor(), heads: requiredHeads })
+
+  // Missing entries that are newer are still in Redis, and will be copied again.
   const gaps = verdict.faults
-    .filter((fault) => isGap(fault) && fault.from <= last)
-    .map(({ from, to }) => ({ from, to: Math.min(to, last) }))
-  const wasRunning = ({ from, to }: AuditRange) =>
+    .filter((fault) => isGap(fault) && fault.from <= lastDeletedSeq)
+    .map(({ from, to }) => ({ from, to: Math.min(to, lastDeletedSeq) }))
+  const isFault = ({ from, to }: AuditRange) =>
     damaged.length > 0 || savedHeads.map(splitHead).some(({ seq }) => from <= seq && seq <= to)
+
   const faults: AuditFault[] = [
     ...damaged,
     ...verdict.faults.filter((fault) => !isGap(fault)),
-    ...gaps.filter(wasRunning).map((gap) => ({ code: 'missing' as const, ...gap })),
+    ...gaps.filter(isFault).map((gap) => ({ code: 'missing' as const, ...gap })),
   ]
   return {
     ...verdict,
-    entries,
-    heads: older.length,
+    entries: archivedOnlyCount,
+    heads: olderHeads.length,
     faults: faults.map((fault) => ({ file: archive.name, ...fault })),
-    absent: gaps.filter((gap) => !wasRunning(gap)),
+    absent: gaps.filter((gap) => !isFault(gap)),
   }
 }

@@ -20,8 +20,8 @@ interface Options {
 
 const beginning: Head = '0.start'
 /** Entries that wait for another write are written together, at most so many. */
-const mostAtOnce = 200
-const readAtOnce = 500
+const maxBatchSize = 200
+const pageSize = 500
 /** How many entries to search for a write whose answer was lost. */
 const lookBack = 200
 
@@ -60,14 +60,14 @@ interface Waiting {
 export class AuditLog {
   /** Heads that this process has written. `AuditedJobEnds` removes each when it reads it back. */
   readonly unread = new Set<Head>()
-  readonly #o: Options
+  readonly #options: Options
   readonly #keys: { stream: string; head: string; floor: string }
   readonly #waiting: Waiting[] = []
   #head: Head | undefined
-  #writing = false
+  #isWriting = false
 
   constructor(options: Options) {
-    this.#o = options
+    this.#options = options
     const base = `${options.prefix}:audit`
     this.#keys = { stream: base, head: `${base}:head`, floor: `${base}:floor` }
   }
@@ -78,48 +78,55 @@ export class AuditLog {
    */
   append = (entry: AuditEntry): Promise<void> =>
     new Promise((done, failed) => {
-      this.#waiting.push({ entry, at: new Date(this.#o.now()).toISOString(), done, failed })
-      if (!this.#writing) this.#write()
+      this.#waiting.push({ entry, at: new Date(this.#options.now()).toISOString(), done, failed })
+      if (!this.#isWriting) this.#write()
     })
 
   async #write(): Promise<void> {
-    this.#writing = true
+    this.#isWriting = true
     try {
       while (this.#waiting.length > 0) {
-        const some = this.#waiting.splice(0, mostAtOnce)
-        const error = await this.#add(some).then(
+        const batch = this.#waiting.splice(0, maxBatchSize)
+        const error = await this.#add(batch).then(
           () => undefined,
           (error: unknown) => error,
         )
-        for (const { done, failed } of some) error ? failed(error) : done()
+        for (const { done, failed } of batch) {
+          if (error) failed(error)
+          else done()
+        }
       }
     } finally {
-      this.#writing = false
+      this.#isWriting = false
     }
   }
 
-  async #add(some: readonly Waiting[]): Promise<void> {
-    const { redis } = this.#o
+  async #add(batch: readonly Waiting[]): Promise<void> {
+    const { redis } = this.#options
     const { stream, head } = this.#keys
-    this.#head ??= await this.head().catch(gone)
+    this.#head ??= await this.head().catch(throwUnavailable)
+
     for (;;) {
       const before: Head = this.#head
-      const { rows, next } = this.#linked(some, before)
-      const now = String(await redis.eval(addScript, 2, stream, head, before, next, lookBack, ...rows).catch(gone))
-      this.#head = now === '' ? next : validHead(now)
-      if (now === '') {
+      const { rows, next } = this.#linkBatch(batch, before)
+      const reply = String(
+        await redis.eval(addScript, 2, stream, head, before, next, lookBack, ...rows).catch(throwUnavailable),
+      )
+      this.#head = reply === '' ? next : validHead(reply)
+      if (reply === '') {
         this.unread.add(next)
         return
       }
+
       // Somebody else has written an invalid head. A new chain begins, and `audit verify` reports the gap.
-      if (this.#head !== now) await redis.eval(replaceHeadScript, 1, head, now, this.#head).catch(gone)
+      if (this.#head !== reply) await redis.eval(replaceHeadScript, 1, head, reply, this.#head).catch(throwUnavailable)
     }
   }
 
-  #linked(some: readonly Waiting[], from: Head): { rows: string[]; next: Head } {
+  #linkBatch(batch: readonly Waiting[], from: Head): { rows: string[]; next: Head } {
     let next = from
-    const rows = some.flatMap(({ entry, at }) => {
-      const link = this.#o.link(entry, at, next)
+    const rows = batch.flatMap(({ entry, at }) => {
+      const link = this.#options.link(entry, at, next)
       next = `${Number(next.split('.')[0]) + 1}.${link.mac}`
       return [link.entry, link.prev, link.mac]
     })
@@ -128,58 +135,60 @@ export class AuditLog {
 
   /** The number and signature of the newest entry. */
   async head(): Promise<Head> {
-    return validHead((await this.#o.redis.get(this.#keys.head)) ?? beginning)
+    return validHead((await this.#options.redis.get(this.#keys.head)) ?? beginning)
   }
 
   /** The signed head of the newest entry that was deleted from Redis. The reader checks the signature. */
   async floor(): Promise<string | undefined> {
-    return (await this.#o.redis.get(this.#keys.floor)) ?? undefined
+    return (await this.#options.redis.get(this.#keys.floor)) ?? undefined
   }
 
   /** The entries in Redis, oldest first. The bounds are ids as XRANGE takes them: `(` before an id excludes it. */
   async *recent(from = '-', until = '+'): AsyncGenerator<StoredEntry & { id: string }> {
-    for (let next = from; ; ) {
-      const rows = await this.#o.redis.xrangeBuffer(this.#keys.stream, next, until, 'COUNT', readAtOnce)
-      for (const row of rows) yield storedEntry(row)
-      if (rows.length < readAtOnce) return
+    let next = from
+    for (;;) {
+      const rows = await this.#options.redis.xrangeBuffer(this.#keys.stream, next, until, 'COUNT', pageSize)
+      for (const row of rows) yield toStoredEntry(row)
+      if (rows.length < pageSize) return
       next = `(${rows.at(-1)![0]}`
     }
   }
 
   /** The entries in Redis, newest first. */
   async *newest(): AsyncGenerator<StoredEntry & { id: string }> {
-    for (let from = '+'; ; ) {
-      const rows = await this.#o.redis.xrevrangeBuffer(this.#keys.stream, from, '-', 'COUNT', readAtOnce)
-      for (const row of rows) yield storedEntry(row)
-      if (rows.length < readAtOnce) return
+    let from = '+'
+    for (;;) {
+      const rows = await this.#options.redis.xrevrangeBuffer(this.#keys.stream, from, '-', 'COUNT', pageSize)
+      for (const row of rows) yield toStoredEntry(row)
+      if (rows.length < pageSize) return
       from = `(${rows.at(-1)![0]}`
     }
   }
 
   /** True if an entry is neither in Redis nor among the old ones that were moved to files. */
   async hasLost({ id, seq }: { id: string; seq: number }): Promise<boolean> {
-    if ((await this.#o.redis.xrange(this.#keys.stream, id, id)).length > 0) return false
+    if ((await this.#options.redis.xrange(this.#keys.stream, id, id)).length > 0) return false
     return seq > (Number.parseInt((await this.floor()) ?? '', 10) || 0)
   }
 
   /** How many entries are in Redis. */
   async length(): Promise<number> {
-    return this.#o.redis.xlen(this.#keys.stream)
+    return this.#options.redis.xlen(this.#keys.stream)
   }
 
   /** Deletes the entries up to `id`, that one included. `floor` is its signed head. */
   async trim(id: string, floor: string): Promise<void> {
     const { stream, floor: key } = this.#keys
-    await this.#o.redis.eval(trimScript, 2, stream, key, id, floor)
+    await this.#options.redis.eval(trimScript, 2, stream, key, id, floor)
   }
 
   /** True for the first process that asks for this name within that time. */
   async first(name: string, withinSeconds = 2 * 24 * 3600): Promise<boolean> {
-    return (await this.#o.redis.set(`${this.#keys.stream}:once:${name}`, '1', 'EX', withinSeconds, 'NX')) === 'OK'
+    return (await this.#options.redis.set(`${this.#keys.stream}:once:${name}`, '1', 'EX', withinSeconds, 'NX')) === 'OK'
   }
 }
 
-const gone = (cause: unknown): never => {
+const throwUnavailable = (cause: unknown): never => {
   throw new Unavailable('audit-gone', { service: 'Redis', cause })
 }
 
@@ -205,11 +214,12 @@ return 1`
 const validHead = (head: string): Head => (/^\d{1,15}\.([\w-]{43}|start)$/.test(head) ? head : beginning)
 
 /** Somebody else may have written an entry with any fields. A missing field becomes empty, so its signature is wrong. */
-function storedEntry([id, fields]: [id: Buffer, fields: Buffer[]]): StoredEntry & { id: string } {
+function toStoredEntry([id, fields]: [id: Buffer, fields: Buffer[]]): StoredEntry & { id: string } {
   const values = new Map<string, Buffer>()
   for (let i = 0; i + 1 < fields.length; i += 2) values.set(fields[i]!.toString(), fields[i + 1]!)
-  const of = (name: string) => values.get(name) ?? Buffer.alloc(0)
+
+  const getField = (name: string) => values.get(name) ?? Buffer.alloc(0)
   // Additional fields make the entry invalid too.
-  const entry = fields.length === 6 ? of('entry') : Buffer.alloc(0)
-  return { id: id.toString(), entry, prev: of('prev'), mac: of('mac') }
+  const entry = fields.length === 6 ? getField('entry') : Buffer.alloc(0)
+  return { id: id.toString(), entry, prev: getField('prev'), mac: getField('mac') }
 }
