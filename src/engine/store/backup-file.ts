@@ -43,6 +43,7 @@ export async function writeBackupFile(path: string, { keys, files, ...header }: 
     }
     yield `${JSON.stringify({ signature: sign(key, hash.digest('hex')) })}\n`
   }
+
   const draft = `${path}.${process.pid}.part`
   try {
     await pipeline(lines, createGzip(), createWriteStream(draft, { mode: 0o600, flags: 'wx', flush: true }))
@@ -57,6 +58,7 @@ export async function readBackupFile(path: string): Promise<SignedBackup> {
   const input = createGunzip()
   // An error of either stream also ends the lines below, which is where it is thrown.
   pipeline(createReadStream(path), input).catch(() => {})
+
   const hash = createHash('sha256')
   let backup: Backup | undefined
   try {
@@ -72,6 +74,7 @@ export async function readBackupFile(path: string): Promise<SignedBackup> {
   } finally {
     input.on('error', () => {}).close()
   }
+
   throw new SyntaxError('the file ends before its signature')
 }
 

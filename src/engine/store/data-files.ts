@@ -31,8 +31,15 @@ export async function readDataFiles(dataDir: string, prefix: string): Promise<St
   for (const path of paths) {
     const fullPath = join(dataDir, path)
     if (!existsSync(fullPath)) continue
-    if ((await stat(fullPath)).isDirectory()) paths.push(...(await readdir(fullPath)).map((name) => `${path}/${name}`))
-    else files.push({ path, base64: await readFile(fullPath, 'base64') })
+
+    const stats = await stat(fullPath)
+    if (stats.isDirectory()) {
+      // The loop also visits the paths that are added here.
+      const names = await readdir(fullPath)
+      paths.push(...names.map((name) => `${path}/${name}`))
+    } else {
+      files.push({ path, base64: await readFile(fullPath, 'base64') })
+    }
   }
   return files
 }

@@ -4,7 +4,7 @@ import type { Redis } from './redis.ts'
 /** Holds the `run_id` of the server that was last seen with this data, and the time of the last possible loss. */
 export const lossKey = (prefix: string): string => `${prefix}:data-loss`
 
-/** `readLossTime` for other scripts. */
+/** The Lua function behind `readLossTime`, which other scripts include too. */
 export const lossTimeLua = `
 local function readLossTime(key)
   -- Some hosted services name no run_id or refuse INFO. They count as one server that never restarts.
@@ -24,7 +24,7 @@ export async function readLossTime(redis: Redis, prefix: string): Promise<number
   return Number(await redis.eval(`${lossTimeLua} return readLossTime(KEYS[1])`, 1, lossKey(prefix)))
 }
 
-/** For data that was deleted while the server kept running. */
+/** Records a loss of data that was deleted while the server kept running. */
 export async function recordLoss(redis: Redis, prefix: string): Promise<void> {
   await redis.set(lossKey(prefix), '0 0')
   await readLossTime(redis, prefix)

@@ -16,21 +16,28 @@ interface StoreOptions extends Migration {
 }
 
 /**
- * Brings the data to the current format. The mark is raised last and every conversion is atomic, so a start that was
- * interrupted is resumed by the next one, and processes that start together need no lock.
+ * Brings the data to the current format. The format mark, a signed version number in Redis, is raised last and every
+ * conversion is atomic. So a start that was interrupted is resumed by the next one, and processes that start together
+ * need no lock.
  * @throws StoreRefused for a newer format, or data that was signed with another key
  */
 export async function openStore(store: StoreOptions): Promise<void> {
   await refuseNewerFormat(store.redis, store.prefix)
   await refuseOtherKey(store)
+
   const file = new FormatFile(store.dataDir, store.prefix)
   for (;;) {
     const sealed = (await store.redis.mget(formatKey(store.prefix)))[0] ?? ''
     const { data: mark } = formatMark.safeParse(store.seal.verify('format', '', sealed))
-    if (!mark)
-      await writeMark(store, sealed, { format: await detectFormat(store, file), hasAdopted: file.has('adopted') })
-    else if (mark.format === 1) await migrateFormat1(store, file, sealed)
-    else return file.add(mark.hasAdopted ? 'adopted' : 'opened')
+
+    if (!mark) {
+      const format = await detectFormat(store, file)
+      await writeMark(store, sealed, { format, hasAdopted: file.has('adopted') })
+    } else if (mark.format === 1) {
+      await migrateFormat1(store, file, sealed)
+    } else {
+      return file.add(mark.hasAdopted ? 'adopted' : 'opened')
+    }
   }
 }
 
@@ -66,10 +73,14 @@ async function migrateFormat1(store: StoreOptions, file: FormatFile, sealedMark:
   const { audit, log } = store
   const formats = { from: 1, to: currentFormat }
   log.info(formats, 'migrating the stored data')
+
   const wasAdopted = file.has('adopted') || (await audit.hasMigration())
   if (!wasAdopted) await applyConversions(findUnsignedRecords(store), store)
   await applyConversions(findSignedRecords(store), store)
-  if (!(await writeMark(store, sealedMark, { format: currentFormat, hasAdopted: true }))) return
+
+  const hasRaisedMark = await writeMark(store, sealedMark, { format: currentFormat, hasAdopted: true })
+  if (!hasRaisedMark) return
+
   await audit.addMigration()
   if (wasAdopted) log.warn(formats, 'this data was migrated before, so its unsigned cards and job states stay ignored')
   log.info(formats, 'the stored data is migrated')

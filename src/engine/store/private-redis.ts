@@ -35,7 +35,7 @@ export interface PrivateRedisOptions {
 }
 
 /** Unix sockets take about 104 bytes on macOS and 108 on Linux. */
-const longestSocketPath = 99
+const maxSocketPathBytes = 99
 
 /**
  * Starts a server and resolves when it answers PING. The server stops with this process, also after a crash.
@@ -43,9 +43,10 @@ const longestSocketPath = 99
  */
 export async function startPrivateRedis(options: PrivateRedisOptions): Promise<PrivateRedis> {
   const folder = resolve(options.dir, 'redis')
-  const sockets = socketFolder(folder)
+  const sockets = chooseSocketFolder(folder)
   await makePrivate(folder)
   await makePrivate(sockets)
+
   const socketPath = join(sockets, 'redis.sock')
   const claim = await claimFolder(join(sockets, 'claim.sock'), folder)
   const start = () => launchRedis({ folder, socketPath, binary: options.binary })
@@ -53,6 +54,7 @@ export async function startPrivateRedis(options: PrivateRedisOptions): Promise<P
     await release(claim)
     throw error
   })
+
   return {
     url: privateRedisUrl(options.dir),
     socketPath,
@@ -73,25 +75,27 @@ export async function startPrivateRedis(options: PrivateRedisOptions): Promise<P
   }
 }
 
-const socketPathOf = (dir: string): string => join(socketFolder(resolve(dir, 'redis')), 'redis.sock')
+const getSocketPath = (dir: string): string => join(chooseSocketFolder(resolve(dir, 'redis')), 'redis.sock')
 
 /** The address that the server of a data folder has while it runs. */
-export const privateRedisUrl = (dir: string): string => pathToFileURL(socketPathOf(dir)).href.replace(/^file:/, 'unix:')
+export const privateRedisUrl = (dir: string): string =>
+  pathToFileURL(getSocketPath(dir)).href.replace(/^file:/, 'unix:')
 
-export const isPrivateRedisRunning = (dir: string): Promise<boolean> => someoneListens(socketPathOf(dir))
+export const isPrivateRedisRunning = (dir: string): Promise<boolean> => someoneListens(getSocketPath(dir))
 
 /** The server of a process that has just ended answers for a moment longer, so the process itself is asked. */
 export async function isPrivateRedisClaimed(dir: string): Promise<boolean> {
-  return someoneListens(join(dirname(socketPathOf(dir)), 'claim.sock'))
+  return someoneListens(join(dirname(getSocketPath(dir)), 'claim.sock'))
 }
 
 export const hasPrivateRedisData = (dir: string): boolean => existsSync(resolve(dir, 'redis'))
 
-/** The folder of the data. If its path is too long for a socket, a folder for it in the temporary folder. */
-function socketFolder(folder: string): string {
-  if (Buffer.byteLength(join(folder, 'redis.sock')) <= longestSocketPath) return folder
-  const mark = createHash('sha256').update(`${process.getuid?.()} ${folder}`).digest('hex').slice(0, 16)
-  return join(tmpdir(), `quorum-${mark}`)
+/** Sockets are in the data folder. If its path is too long for a socket, they get a folder in the temporary folder. */
+function chooseSocketFolder(folder: string): string {
+  if (Buffer.byteLength(join(folder, 'redis.sock')) <= maxSocketPathBytes) return folder
+
+  const folderHash = createHash('sha256').update(`${process.getuid?.()} ${folder}`).digest('hex').slice(0, 16)
+  return join(tmpdir(), `quorum-${folderHash}`)
 }
 
 /** Creates a folder that only this user can read. @throws NoPrivateRedis if it belongs to somebody else */
@@ -101,6 +105,7 @@ async function makePrivate(folder: string): Promise<void> {
   if (!stat.isDirectory() || (process.getuid && stat.uid !== process.getuid())) {
     throw new NoPrivateRedis(`${folder} belongs to somebody else: remove it or choose another data folder.`)
   }
+
   await chmod(folder, 0o700)
 }
 
@@ -109,12 +114,13 @@ async function makePrivate(folder: string): Promise<void> {
  * socket stops answering when its process is killed.
  */
 async function claimFolder(path: string, folder: string): Promise<Server> {
-  const holder = await answerAt(path)
-  if (holder !== undefined) {
+  const holderPid = await readSocketReply(path)
+  if (holderPid !== undefined) {
     throw new NoPrivateRedis(
-      `Another Quorum (process ${holder}) already runs with ${dirname(folder)}: stop it, or give this one another data folder.`,
+      `Another Quorum (process ${holderPid}) already runs with ${dirname(folder)}: stop it, or give this one another data folder.`,
     )
   }
+
   await rm(path, { force: true })
   const server = createServer((socket) => socket.on('error', () => {}).end(`${process.pid}`)).unref()
   server.listen(path)
@@ -127,13 +133,13 @@ async function release(claim: Server): Promise<void> {
   await once(claim, 'close')
 }
 
-/** What the process that listens on a socket answers. Undefined if nobody listens. */
-async function answerAt(path: string): Promise<string | undefined> {
+/** Returns what the process that listens on a socket answers, or undefined if nobody listens. */
+async function readSocketReply(path: string): Promise<string | undefined> {
   const socket = createConnection(path)
   try {
-    let said = ''
-    for await (const chunk of socket.setEncoding('utf8')) said += chunk
-    return said
+    let reply = ''
+    for await (const chunk of socket.setEncoding('utf8')) reply += chunk
+    return reply
   } catch {
     return undefined
   }

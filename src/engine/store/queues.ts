@@ -1,3 +1,5 @@
+/** Opens BullMQ queues and workers with settings that let one process continue the jobs of another. */
+
 import {
   DelayedError,
   defaultRepeatStrategy,
@@ -14,7 +16,7 @@ import type { Redis } from './redis.ts'
 interface Installation {
   redis: Redis
   prefix: string
-  /** How long a silent process keeps its jobs. @default takeover.lockDuration */
+  /** How long an unresponsive process keeps its jobs. @default takeover.lockDuration */
   takeoverMs?: number | undefined
 }
 
@@ -41,6 +43,7 @@ export function startQueueWorker<T>(
   const { onError = () => {}, ...rest } = options
   const timing = { ...takeover, lockDuration: takeoverMs, stalledInterval: Math.round(takeoverMs / 2) }
   const processor = renewRetakenLocks(work, takeoverMs)
+
   const worker = new Worker<T>(name, processor, { connection: redis as never, prefix, ...timing, ...rest })
   worker.on('error', onError)
   return worker

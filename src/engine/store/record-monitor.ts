@@ -67,10 +67,12 @@ export class RecordMonitor {
   register(kind: RecordKind, read: ReadRecord): TrackRecord {
     const records = this.#records.get(kind) ?? new Map<string, TrackedRecord>()
     this.#records.set(kind, records)
+
     return (id, state) => {
       const known = records.get(id)
+      // A map keeps the order of insertion, so this moves the record to the end.
       records.delete(id)
-      records.set(id, { read, state: known ? newerOf(known.state, state) : state, usedAt: this.#now() })
+      records.set(id, { read, state: known ? pickNewer(known.state, state) : state, usedAt: this.#now() })
       if (records.size > maxRecordsPerKind) records.delete(records.keys().next().value!)
     }
   }
@@ -81,6 +83,7 @@ export class RecordMonitor {
       const unchecked = this.#unchecked.get(kind) ?? []
       const ids = unchecked.length > 0 ? unchecked : [...records.keys()]
       this.#unchecked.set(kind, ids.slice(readsPerKind))
+
       return ids.slice(0, readsPerKind).map(async (id) => {
         const problem = await this.#checkRecord(records, id)
         return problem ? [{ kind, id, problem }] : []
@@ -95,7 +98,8 @@ export class RecordMonitor {
       records.delete(id)
       return undefined
     }
-    // Taken before the read: what this process writes meanwhile may be newer than the answer.
+
+    // The state is taken before the read, because what this process writes meanwhile may be newer than the answer.
     const known = record.state
     let stored: RecordState | undefined
     try {
@@ -104,14 +108,16 @@ export class RecordMonitor {
       // A key of another type has replaced the record. Any other error says nothing about it.
       if (!String(error).includes('WRONGTYPE')) return undefined
     }
+
     if (stored && stored.revision >= known.revision) {
       record.state = stored
       return undefined
     }
     if (!stored && known.mayBeDeleted) return undefined
+
     records.delete(id)
     return stored ? 'rolled-back' : 'missing'
   }
 }
 
-const newerOf = (a: RecordState, b: RecordState): RecordState => (b.revision > a.revision ? b : a)
+const pickNewer = (a: RecordState, b: RecordState): RecordState => (b.revision > a.revision ? b : a)

@@ -1,3 +1,5 @@
+/** Runs the private Redis: a server that Quorum starts on a Unix socket when no other one is configured. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
@@ -23,8 +25,8 @@ export interface RedisProcess {
 /** How long the server may take to load its data. */
 const startTimeoutMs = 60_000
 /** How long the server of an earlier, killed process may take to stop. */
-const leaveTimeoutMs = 10_000
-const probeMs = 25
+const oldServerTimeoutMs = 10_000
+const probeIntervalMs = 25
 
 /**
  * A shell that starts the server and stops it when this process ends. It reads from a pipe that only this process holds
@@ -57,37 +59,50 @@ kill -KILL "$guard"
 exit "$code"
 `
 
-const serverArguments = (folder: string, socketPath: string): string[] => [
-  ...['--port', '0', '--unixsocket', socketPath, '--unixsocketperm', '700', '--dir', folder],
-  ...['--appendonly', 'yes', '--appendfsync', 'everysec', '--save', '', '--maxmemory-policy', 'noeviction'],
-]
+function buildServerArguments(folder: string, socketPath: string): string[] {
+  const settings = {
+    '--port': '0',
+    '--unixsocket': socketPath,
+    '--unixsocketperm': '700',
+    '--dir': folder,
+    '--appendonly': 'yes',
+    '--appendfsync': 'everysec',
+    '--save': '',
+    '--maxmemory-policy': 'noeviction',
+  }
+  return Object.entries(settings).flat()
+}
 
 /** Starts the server. Resolves when it has loaded its data. @throws NoPrivateRedis with the end of its log */
-export async function launchRedis(wanted: {
+export async function launchRedis(options: {
   folder: string
   socketPath: string
   binary: string | undefined
 }): Promise<RedisProcess> {
-  const { folder, socketPath, binary = '' } = wanted
-  await untilNobodyListens(socketPath, folder)
+  const { folder, socketPath, binary = '' } = options
+  await waitUntilSocketIsFree(socketPath, folder)
+
   const log = join(folder, 'redis.log')
-  const args = ['-c', guardScript, 'quorum-redis', binary, log, ...serverArguments(folder, socketPath)]
+  const args = ['-c', guardScript, 'quorum-redis', binary, log, ...buildServerArguments(folder, socketPath)]
   // Detached, so that Ctrl-C in a terminal does not stop Redis before the running jobs are back in the queue.
   const guard = spawn('/bin/sh', args, { cwd: folder, detached: true, stdio: ['pipe', 'pipe', 'ignore'] })
   guard.stdin?.on('error', () => {})
+
   const exit = once(guard, 'exit')
   const failed = exit.then(async ([code]) => {
     throw new NoPrivateRedis(await whyNot(code, log))
   })
   failed.catch(() => {})
+
   const end = async () => {
     guard.ref()
     guard.stdin?.end()
     await exit
   }
+
   try {
-    const pid = Number(await Promise.race([firstLine(guard), failed]))
-    await untilReady(socketPath, failed)
+    const pid = Number(await Promise.race([readFirstLine(guard), failed]))
+    await waitUntilReady(socketPath, failed)
     unref(guard)
     return { pid, end, kill9: () => kill9(pid, guard, end) }
   } catch (error) {
@@ -97,13 +112,13 @@ export async function launchRedis(wanted: {
 }
 
 /** The server of a killed process may still write its files. Two servers must never write to one folder. */
-async function untilNobodyListens(socketPath: string, folder: string): Promise<void> {
-  const giveUpAt = performance.now() + leaveTimeoutMs
+async function waitUntilSocketIsFree(socketPath: string, folder: string): Promise<void> {
+  const deadlineMs = performance.now() + oldServerTimeoutMs
   while (await someoneListens(socketPath)) {
-    if (performance.now() > giveUpAt) {
+    if (performance.now() > deadlineMs) {
       throw new NoPrivateRedis(`A Redis server of an earlier run still uses ${folder}: stop it, then start again.`)
     }
-    await delay(probeMs)
+    await delay(probeIntervalMs)
   }
 }
 
@@ -119,16 +134,16 @@ export async function someoneListens(socketPath: string): Promise<boolean> {
   }
 }
 
-async function firstLine(guard: ChildProcess): Promise<string> {
+async function readFirstLine(guard: ChildProcess): Promise<string> {
   if (!guard.stdout) throw new Error('the guard was started without a pipe')
   const [line] = await once(createInterface({ input: guard.stdout }), 'line')
   return line
 }
 
 /** ioredis sends its first command only when the server has loaded its data. */
-async function untilReady(socketPath: string, failed: Promise<never>): Promise<void> {
-  const giveUpAt = performance.now() + startTimeoutMs
-  const retryStrategy = () => (performance.now() > giveUpAt ? null : probeMs)
+async function waitUntilReady(socketPath: string, failed: Promise<never>): Promise<void> {
+  const deadlineMs = performance.now() + startTimeoutMs
+  const retryStrategy = () => (performance.now() > deadlineMs ? null : probeIntervalMs)
   const redis = new Redis({ path: socketPath, maxRetriesPerRequest: null, retryStrategy })
   redis.on('error', () => {})
   try {
@@ -154,6 +169,8 @@ async function whyNot(code: number | null, log: string): Promise<string> {
   if (code === 127) {
     return 'Neither redis-server nor valkey-server is installed: install one (apt install redis-server, brew install redis), or set REDIS_URL to a Redis that runs.'
   }
-  const said = await readFile(log, 'utf8').catch(() => '')
-  return `The private Redis ended with code ${code}; the end of ${log}:\n${said.trim().split('\n').slice(-5).join('\n')}`
+
+  const logText = await readFile(log, 'utf8').catch(() => '')
+  const logTail = logText.trim().split('\n').slice(-5).join('\n')
+  return `The private Redis ended with code ${code}; the end of ${log}:\n${logTail}`
 }

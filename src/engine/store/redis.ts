@@ -3,17 +3,24 @@ import type { ConnectionOptions } from 'node:tls'
 import { Redis, type RedisOptions } from 'ioredis'
 import type { RedisAddress } from '../../config/redis-url.ts'
 
-function options(at: RedisAddress): RedisOptions {
-  const login: RedisOptions = { db: at.db }
-  if (at.username !== undefined) login.username = at.username
-  if (at.password !== undefined) login.password = at.password.reveal()
-  if (at.kind === 'unix') return { ...login, path: at.path }
-  if (at.kind === 'tcp') return { ...login, host: at.host, port: at.port, ...(at.tls ? { tls: tlsOptions(at) } : {}) }
-  // A master whose host has failed closes no connection; BullMQ blocks for 10 s at most. Not `failoverDetector`: it ends a
-  // connection for good if the failover is announced while it reconnects.
-  const sentinel: RedisOptions = { ...login, sentinels: at.sentinels, name: at.master, socketTimeout: 15_000 }
-  if (at.sentinelPassword) sentinel.sentinelPassword = at.sentinelPassword.reveal()
-  return at.tls ? { ...sentinel, tls: { ca: at.ca }, enableTLSForSentinelMode: true } : sentinel
+function toRedisOptions(address: RedisAddress): RedisOptions {
+  const login: RedisOptions = { db: address.db }
+  if (address.username !== undefined) login.username = address.username
+  if (address.password !== undefined) login.password = address.password.reveal()
+
+  if (address.kind === 'unix') return { ...login, path: address.path }
+
+  if (address.kind === 'tcp') {
+    const tcp: RedisOptions = { ...login, host: address.host, port: address.port }
+    if (address.tls) tcp.tls = tlsOptions(address)
+    return tcp
+  }
+
+  // A master whose host has failed closes no connection; BullMQ blocks for 10 s at most. `failoverDetector` is
+  // not used, because it ends a connection for good if the failover is announced while it reconnects.
+  const sentinel: RedisOptions = { ...login, sentinels: address.sentinels, name: address.master, socketTimeout: 15_000 }
+  if (address.sentinelPassword) sentinel.sentinelPassword = address.sentinelPassword.reveal()
+  return address.tls ? { ...sentinel, tls: { ca: address.ca }, enableTLSForSentinelMode: true } : sentinel
 }
 
 /** Hosted services route by the server name (SNI), which ioredis does not send by itself. An IP address is no valid name. */
@@ -54,24 +61,27 @@ const waitingOptions = {
  * Opens a connection. `queue`: commands wait until Redis is back, as BullMQ's workers need it. `request`: they fail within
  * two seconds, so that a person in a chat learns at once that Redis does not answer.
  */
-export function connect(at: RedisAddress, patience: 'queue' | 'request', onError: (error: Error) => void): Redis {
-  const settings = { ...options(at), ...waitingOptions[patience], retryStrategy } as Omit<RedisOptions, 'replyMapping'>
+export function connect(address: RedisAddress, patience: 'queue' | 'request', onError: (error: Error) => void): Redis {
+  const options = { ...toRedisOptions(address), ...waitingOptions[patience], retryStrategy }
+  const settings = options as Omit<RedisOptions, 'replyMapping'>
+
   const redis = patience === 'queue' ? new Redis(settings) : new RequestRedis(settings)
   redis.on('error', onError)
   return redis
 }
 
 /** For a backup or restore: a command may take a minute, and is never sent again. Rejects if Redis does not answer. */
-export async function connectOnce(at: RedisAddress): Promise<Redis> {
-  const never = (): null => null
-  const once = {
+export async function connectOnce(address: RedisAddress): Promise<Redis> {
+  const neverRetry = (): null => null
+  const singleAttempt = {
     lazyConnect: true,
     connectTimeout: 3000,
     socketTimeout: 60_000,
-    retryStrategy: never,
-    sentinelRetryStrategy: never,
+    retryStrategy: neverRetry,
+    sentinelRetryStrategy: neverRetry,
   }
-  const redis = new Redis({ ...options(at), ...once } as Omit<RedisOptions, 'replyMapping'>)
+
+  const redis = new Redis({ ...toRedisOptions(address), ...singleAttempt } as Omit<RedisOptions, 'replyMapping'>)
   redis.on('error', () => {})
   await redis.connect()
   return redis

@@ -2,6 +2,12 @@ import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes, ti
 import { canonical } from '../../core/canonical.ts'
 import { RecordMonitor } from './record-monitor.ts'
 
+// An encrypted value begins with a header of salt, IV and authentication tag. The lengths are in bytes.
+const saltLength = 16
+const ivLength = 12
+const tagLength = 16
+const headerLength = saltLength + ivLength + tagLength
+
 /** Checks the shape of a value whose signature is right. Returns it in the current format, or undefined to skip it. */
 type ReadValue = (purpose: string, id: string, value: unknown) => unknown
 
@@ -13,8 +19,8 @@ type ReadValue = (purpose: string, id: string, value: unknown) => unknown
 export class Seal {
   /** An older copy of a record has a valid signature too. Stores register here to have that, and deletions, detected. */
   readonly monitor = new RecordMonitor()
-  readonly #root: Buffer
-  readonly #key: Buffer
+  readonly #rootKey: Buffer
+  readonly #signingKey: Buffer
   readonly #onBadSignature: (purpose: string) => void
   readonly #readValue: ReadValue
 
@@ -25,15 +31,16 @@ export class Seal {
     readValue: ReadValue = (_purpose, _id, value) => value,
   ) {
     if (key.length !== 32) throw new RangeError('the key must have 32 bytes')
+
     this.#onBadSignature = onBadSignature
     this.#readValue = readValue
-    this.#root = key
-    this.#key = Buffer.from(hkdfSync('sha256', key, '', 'quorum sign v1', 32))
+    this.#rootKey = key
+    this.#signingKey = Buffer.from(hkdfSync('sha256', key, '', 'quorum sign v1', 32))
   }
 
   #mac(purpose: string, id: string, body: string): Buffer {
     // With the lengths, two different triples never give the same bytes.
-    return createHmac('sha256', this.#key)
+    return createHmac('sha256', this.#signingKey)
       .update(`${purpose.length}:${id.length}:${body.length}:${purpose}${id}${body}`)
       .digest()
   }
@@ -46,8 +53,10 @@ export class Seal {
   /** The value, or undefined if it is unreadable or was not signed by this installation for this purpose and id. */
   unwrap<T>(purpose: string, id: string, raw: unknown): T | undefined {
     if (typeof raw !== 'string' || raw === '') return undefined
+
     const value = this.verify(purpose, id, raw)
     if (value !== undefined) return this.#readValue(purpose, id, value) as T | undefined
+
     this.#onBadSignature(purpose)
     return undefined
   }
@@ -56,11 +65,13 @@ export class Seal {
   verify(purpose: string, id: string, raw: string): unknown {
     const dot = raw.indexOf('.')
     const body = raw.slice(dot + 1)
+
     // Compared as text, because the same bytes can be written in several ways in base64url.
-    const given = Buffer.from(raw.slice(0, dot))
-    const mac = Buffer.from(this.#mac(purpose, id, body).toString('base64url'))
-    if (dot >= 0 && given.length === mac.length && timingSafeEqual(given, mac)) return JSON.parse(body)
-    return undefined
+    const actual = Buffer.from(raw.slice(0, dot))
+    const expected = Buffer.from(this.#mac(purpose, id, body).toString('base64url'))
+    if (dot < 0 || actual.length !== expected.length) return undefined
+
+    return timingSafeEqual(actual, expected) ? JSON.parse(body) : undefined
   }
 
   /**
@@ -70,29 +81,36 @@ export class Seal {
   encrypt(purpose: string, about: unknown, text: string): string {
     const salt = randomBytes(saltLength)
     const iv = randomBytes(ivLength)
-    const cipher = createCipheriv('aes-256-gcm', this.#cipherKey(purpose, salt), iv).setAAD(aad(purpose, about))
-    const hidden = Buffer.concat([cipher.update(text, 'utf8'), cipher.final()])
-    return Buffer.concat([salt, iv, cipher.getAuthTag(), hidden]).toString('base64url')
+    const cipher = createCipheriv('aes-256-gcm', this.#cipherKey(purpose, salt), iv).setAAD(
+      toAssociatedData(purpose, about),
+    )
+
+    const ciphertext = Buffer.concat([cipher.update(text, 'utf8'), cipher.final()])
+    return Buffer.concat([salt, iv, cipher.getAuthTag(), ciphertext]).toString('base64url')
   }
 
   /** The text, or undefined if it was not encrypted by this installation for `purpose` and `about`, or was changed. */
-  decrypt(purpose: string, about: unknown, hidden: unknown): string | undefined {
-    if (typeof hidden !== 'string') return undefined
-    const bytes = Buffer.from(hidden, 'base64url')
-    if (bytes.length < headLength || bytes.toString('base64url') !== hidden) return undefined
+  decrypt(purpose: string, about: unknown, encrypted: unknown): string | undefined {
+    if (typeof encrypted !== 'string') return undefined
+
+    const bytes = Buffer.from(encrypted, 'base64url')
+    if (bytes.length < headerLength || bytes.toString('base64url') !== encrypted) return undefined
+
     const salt = bytes.subarray(0, saltLength)
     const iv = bytes.subarray(saltLength, saltLength + ivLength)
+    const tag = bytes.subarray(saltLength + ivLength, headerLength)
+
     const decipher = createDecipheriv('aes-256-gcm', this.#cipherKey(purpose, salt), iv, { authTagLength: tagLength })
-    decipher.setAAD(aad(purpose, about)).setAuthTag(bytes.subarray(saltLength + ivLength, headLength))
+    decipher.setAAD(toAssociatedData(purpose, about)).setAuthTag(tag)
     try {
-      return Buffer.concat([decipher.update(bytes.subarray(headLength)), decipher.final()]).toString('utf8')
+      return Buffer.concat([decipher.update(bytes.subarray(headerLength)), decipher.final()]).toString('utf8')
     } catch {
       return undefined
     }
   }
 
   #cipherKey(purpose: string, salt: Buffer): Buffer {
-    return Buffer.from(hkdfSync('sha256', this.#root, salt, `quorum encrypt v1 ${purpose}`, 32))
+    return Buffer.from(hkdfSync('sha256', this.#rootKey, salt, `quorum encrypt v1 ${purpose}`, 32))
   }
 
   /** A short name for any JSON value. Without the key nobody can compute it. */
@@ -101,9 +119,4 @@ export class Seal {
   }
 }
 
-const saltLength = 16
-const ivLength = 12
-const tagLength = 16
-const headLength = saltLength + ivLength + tagLength
-
-const aad = (purpose: string, about: unknown): Buffer => Buffer.from(canonical([purpose, about]))
+const toAssociatedData = (purpose: string, about: unknown): Buffer => Buffer.from(canonical([purpose, about]))

@@ -59,8 +59,10 @@ export class SealedHash<T extends object> {
     const { redis, key } = this.#options
     return Object.entries(await redis.hgetall(key)).flatMap(([field, sealed]) => {
       const record = this.#unwrap(field, sealed)
-      if (record) this.#track(this.#id(field), record.state)
-      return record ? [record.value] : []
+      if (!record) return []
+
+      this.#track(this.#id(field), record.state)
+      return [record.value]
     })
   }
 
@@ -77,16 +79,22 @@ export class SealedHash<T extends object> {
     const { redis, seal, key, purpose } = this.#options
     const id = this.#id(field)
     const tombstoneKey = this.#tombstoneKey(field)
+
     for (;;) {
       const current = await this.#read(field)
       const value = change(current.value)
       if (value === current.value) return value
-      // At least the current time, so that revisions still grow if a record is created again after its tombstone has expired.
+
+      // A revision is at least the current time, so that it still grows if a record is created again after its
+      // tombstone has expired.
       const revision = Math.max((current.state?.revision ?? 0) + 1, Date.now())
       const sealed = value ? seal.wrap(purpose, id, { ...value, revision }) : ''
       const tombstone = value ? '' : seal.wrap('tombstone', tombstoneKey, revision)
+
       const args = [field, current.checksum, sealed, tombstone, monitorForMs]
-      if ((await redis.eval(writeScript, 2, key, tombstoneKey, ...args)) === 0) continue
+      const hasConflict = (await redis.eval(writeScript, 2, key, tombstoneKey, ...args)) === 0
+      if (hasConflict) continue
+
       this.#track(id, { revision, mayBeDeleted: !value })
       return value
     }
@@ -97,8 +105,10 @@ export class SealedHash<T extends object> {
     const tombstoneKey = this.#tombstoneKey(field)
     const reply = await redis.eval(readScript, 2, key, tombstoneKey, field)
     const [sealed, checksum, tombstone] = reply as [string, string, string]
+
     const record = this.#unwrap(field, sealed)
     if (record) return { checksum, ...record }
+
     const revision = seal.unwrap<number>('tombstone', tombstoneKey, tombstone)
     return revision === undefined ? { checksum } : { checksum, state: { revision, mayBeDeleted: true } }
   }
@@ -107,6 +117,7 @@ export class SealedHash<T extends object> {
     const { seal, purpose } = this.#options
     const stored = seal.unwrap<{ revision?: number }>(purpose, this.#id(field), sealed)
     if (!stored) return undefined
+
     // Earlier versions of Quorum stored no revision.
     const { revision = 0, ...value } = stored
     return { value: value as T, state: { revision } }

@@ -53,7 +53,7 @@ return keys`
 type ScriptReply = [key: Buffer, type: Buffer, ttlMs: number, rows: Buffer[][], streamLength: number][]
 
 /** Leaves out other installations whose prefix begins with this one, such as `quorum:test`. Each has an audit trail. */
-function ownKeys(keys: readonly string[], prefix: string): Set<string> {
+function filterInstallationKeys(keys: readonly string[], prefix: string): Set<string> {
   const starts = keys.filter((key) => key.endsWith(':audit:head')).map((key) => key.replace(/audit:head$/, ''))
   const others = starts.filter((start) => start !== `${prefix}:`)
   return new Set(keys.filter((key) => !others.some((start) => key.startsWith(start))))
@@ -71,12 +71,12 @@ export async function readSnapshot(redis: Redis, prefix: string): Promise<Stored
   const args = [`${prefix}:*`, auditKey, startAfter(pagedRows)]
   const reply = (await redis.callBuffer('EVAL', readScript, 0, ...args)) as ScriptReply
   const names = reply.map(([key]) => key.toString())
-  const own = ownKeys(names, prefix)
+  const installationKeys = filterInstallationKeys(names, prefix)
 
   const keys: StoredKey[] = []
   for (const [name, type, ttlMs, scriptRows, streamLength] of reply) {
     const key = name.toString()
-    if (!own.has(key)) continue
+    if (!installationKeys.has(key)) continue
 
     let rows = scriptRows.map(toRow)
     if (key === auditKey && type.toString() === 'stream') {
@@ -111,24 +111,23 @@ const toRow = (values: Buffer[]): string[] => values.map((bytes) => bytes.toStri
 
 /** Replaces all keys of the installation in one transaction. What has expired since the snapshot is left out. */
 export async function writeSnapshot(redis: Redis, prefix: string, keys: readonly StoredKey[]): Promise<void> {
-  const present = ownKeys(await redis.keys(`${prefix}:*`), prefix)
+  const present = filterInstallationKeys(await redis.keys(`${prefix}:*`), prefix)
   const transaction = redis.multi()
   for (const key of present) transaction.del(key)
+
   for (const { key, type, rows, expiresAtMs } of keys) {
     const rowsPerCommand = type === 'stream' ? 1 : 500
     for (let i = 0; i < rows.length; i += rowsPerCommand) {
-      transaction.call(
-        fillCommands[type],
-        key,
-        ...rows
-          .slice(i, i + rowsPerCommand)
-          .flat()
-          .map(toArgument),
-      )
+      const values = rows.slice(i, i + rowsPerCommand).flat()
+      transaction.call(fillCommands[type], key, ...values.map(toArgument))
     }
     if (expiresAtMs !== undefined) transaction.pexpire(key, expiresAtMs - Date.now())
   }
-  for (const [error] of (await transaction.exec()) ?? []) if (error) throw error
+
+  const results = await transaction.exec()
+  for (const [error] of results ?? []) {
+    if (error) throw error
+  }
 }
 
 /** ioredis needs much less memory for a text than for a Buffer, so only what is not UTF-8 stays one. */
