@@ -1,3 +1,5 @@
+/** The health work of a worker process: periodic checks, and briefs, which are scheduled health reports. */
+
 import type { DispatchServices } from '../../core/events.ts'
 import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
@@ -8,7 +10,7 @@ import { briefId, briefQueue } from '../../features/health/health-store.ts'
 import { openIncidents } from '../incidents.ts'
 import type { Runtime } from '../runtime.ts'
 
-const lookForBriefsEveryMs = 15_000
+const briefPollIntervalMs = 15_000
 /** Longer than any request, so that a worker keeps its turn while it waits for an answer. */
 const turnMs = 90_000
 
@@ -23,46 +25,56 @@ export function startHealthChecks(runtime: Runtime, services: DispatchServices, 
   // The key exists during a round and for one interval after it, so more workers send no more requests.
   const checkIfDue = async (cluster: string): Promise<void> => {
     const key = `${prefix}:health-turn:${cluster}`
-    if (!(await redis.set(key, '1', 'PX', turnMs, 'NX'))) return
+    const hasTurn = await redis.set(key, '1', 'PX', turnMs, 'NX')
+    if (!hasTurn) return
+
     const wait = async (): Promise<void> => {
       await pause(requestPauseMs, signal)
       signal.throwIfAborted()
       await redis.pexpire(key, turnMs)
     }
+
     const channels = posts(cluster).map(({ target, reader: { language, tz } }) => ({ target, language, tz }))
     await checkInBackground(services, { cluster, channels, signal, wait })
     await redis.pexpire(key, everyMs)
   }
-  for (const cluster of isInBackground ? services.clusterNames : []) {
+
+  const clustersToCheck = isInBackground ? services.clusterNames : []
+  for (const cluster of clustersToCheck) {
     const onError = (error: Error): void => log.warn({ cluster, error: error.message }, 'health checks')
     void pause(everyMs, signal).then(() =>
       repeat(() => checkIfDue(cluster), { everyMs: everyMs / 10, signal, onError }),
     )
   }
+
   return () => stopping.abort()
 }
 
 /** Posts the briefs when BullMQ's job schedulers say so. The queue costs a connection, so it is served only once a brief exists. */
 export function startBriefs(runtime: Runtime, services: DispatchServices): { close(): Promise<void> } {
-  const looking = new AbortController()
+  const polling = new AbortController()
   const onError = (error: Error): void => runtime.log.warn({ error: error.message }, 'health briefs')
+
   const post = async (job: Job): Promise<void> => {
-    const brief = (await services.health.briefs()).find((one) => briefId(one) === job.name)
+    const brief = (await services.health.briefs()).find((candidate) => briefId(candidate) === job.name)
     if (brief && services.clusterNames.includes(brief.cluster)) await postBrief(services, brief, job.id!)
   }
+
   let worker: Worker | undefined
   const startIfNeeded = async (): Promise<void> => {
-    if ((await services.health.briefs()).length === 0 || looking.signal.aborted) return
-    looking.abort()
+    if ((await services.health.briefs()).length === 0 || polling.signal.aborted) return
+
+    polling.abort()
     worker = startQueueWorker(briefQueue, { redis: runtime.queueRedis, prefix: runtime.prefix }, post, {
       concurrency: 1,
       onError,
     })
   }
-  void repeat(startIfNeeded, { everyMs: lookForBriefsEveryMs, signal: looking.signal, onError })
+  void repeat(startIfNeeded, { everyMs: briefPollIntervalMs, signal: polling.signal, onError })
+
   return {
     async close() {
-      looking.abort()
+      polling.abort()
       // Another worker posts a brief that is interrupted here.
       await worker?.close(true)
     },

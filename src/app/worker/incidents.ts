@@ -13,7 +13,7 @@ import { openOncall } from '../oncall.ts'
 import { type Runtime, words } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'
 
-/** Starts the update of incidents for each cluster; every worker does. */
+/** Starts the loop that updates the incidents of each cluster. Every worker process runs these loops. */
 export function startIncidentUpdaters(
   runtime: Runtime,
   clusters: { get(name: string): Proxmox },
@@ -26,6 +26,7 @@ export function startIncidentUpdaters(
   const makeId = (value: unknown) => seal.name(value)
   const devices = openDevices(config.power, labControl)
   const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
+
   return config.clusters.map(({ name: cluster, pollMs }) =>
     new IncidentUpdater({
       cluster,

@@ -17,21 +17,22 @@ export function createHostMeasurer(root: RootAccess, clusters: { get(name: strin
     const signal = AbortSignal.timeout(timeoutMs)
     const withPassword = names.filter((host) => root.knows({ host }))
     const clients = withPassword.map((host) => root.open({ host }))
+
     try {
       const proxmox = clusters.get(cluster)
       const [{ nodes }, ...measured] = await Promise.all([
         proxmox.resources({ signal }).catch(() => ({ nodes: [] })),
         ...withPassword.map((host, i) => measure(host, clients[i]!, signal)),
       ])
-      const clocks = await readClocks(
-        [
-          ...withPassword.map((node, i) => ({ node, proxmox: clients[i]! })).filter((_, i) => measured[i]!.online),
-          ...nodes.filter(({ status }) => status === 'online').map(({ name }) => ({ node: name, proxmox })),
-        ],
-        signal,
-      )
-      const others = names.filter((host) => !withPassword.includes(host))
-      return { hosts: [...measured, ...others.map((host) => notMeasured(host, 'no-login'))], clocks }
+
+      const onlineHosts = withPassword
+        .map((node, i) => ({ node, proxmox: clients[i]! }))
+        .filter((_, i) => measured[i]!.online)
+      const onlineNodes = nodes.filter(({ status }) => status === 'online').map(({ name }) => ({ node: name, proxmox }))
+      const clocks = await readClocks([...onlineHosts, ...onlineNodes], signal)
+
+      const withoutPassword = names.filter((host) => !withPassword.includes(host))
+      return { hosts: [...measured, ...withoutPassword.map((host) => notMeasured(host, 'no-login'))], clocks }
     } finally {
       await Promise.all(clients.map((client) => client.close().catch(() => {})))
     }
@@ -40,15 +41,17 @@ export function createHostMeasurer(root: RootAccess, clusters: { get(name: strin
 
 async function measure(host: string, client: ProxmoxRoot, signal: AbortSignal): Promise<NodeFacts> {
   try {
-    // Started before the login has ended, since somebody waits for the answer; both use the same login.
+    // The read starts before the login has ended, since somebody waits for the answer. Both use the same login.
     const reading = readNodes(client, undefined, signal).catch(() => undefined)
     if ((await client.logIn({ signal })) !== 'in') return notMeasured(host, 'no-login')
+
     const facts = await reading
     if (!facts) return notMeasured(host, 'no-answer')
-    const own = facts.hosts.find(({ name }) => name === host)
-    return own ? { ...own, standalone: 'measured' } : notMeasured(host, 'other-host')
+
+    const hostFacts = facts.hosts.find(({ name }) => name === host)
+    return hostFacts ? { ...hostFacts, standalone: 'measured' } : notMeasured(host, 'other-host')
   } catch (error) {
-    const isAnswer = error instanceof CertificateMismatch || error instanceof CertificateUntrusted
-    return notMeasured(host, isAnswer ? 'other-certificate' : 'no-answer')
+    const isCertificateError = error instanceof CertificateMismatch || error instanceof CertificateUntrusted
+    return notMeasured(host, isCertificateError ? 'other-certificate' : 'no-answer')
   }
 }

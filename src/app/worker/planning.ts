@@ -30,11 +30,13 @@ export function openPlanning(
 ): { services: DispatchServices; close(): Promise<void> } {
   const { config, environment, jobs, schedules, ends, lab = false } = parts
   const { queueRedis, prefix, seal, access, catalogue, nodes } = runtime
+
   const hostLooks = new HostMeasurer({ ...runtime, redis: queueRedis, now: Date.now })
   const rootChecks = openRootChecks({ ...runtime, redis: queueRedis, now: Date.now })
   const rights = new RightsBoard(queueRedis, prefix, seal)
   const chat = { slack: 'off', discord: 'off' } as const
   const doctor = openDoctor({ config, nodes, environment, catalogue, redis: queueRedis, board: rights, chat })
+
   const services = dispatchServices({
     runtime,
     environment,
@@ -51,8 +53,11 @@ export function openPlanning(
     ends,
     lab,
   })
+
   return {
     services,
-    close: async () => void (await Promise.all([hostLooks.close(), rootChecks.close(), doctor.close()])),
+    async close() {
+      await Promise.all([hostLooks.close(), rootChecks.close(), doctor.close()])
+    },
   }
 }

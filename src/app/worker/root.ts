@@ -28,12 +28,13 @@ export function openRoot(
   function requireHost(name: string) {
     const host = findHost(name)
     if (host) return host
-    throw new Refused('unknown-host', { given: name, hosts: hosts.map((one) => one.name).join(', ') || '-' })
+    throw new Refused('unknown-host', { given: name, hosts: hosts.map((known) => known.name).join(', ') || '-' })
   }
 
   /** Read again each time, because the join may have ended a moment ago, in another process. */
   async function readMemberFingerprints({ host, cluster }: RootPlace): Promise<string[]> {
     if (!clients) return []
+
     const names = cluster === undefined ? clients.names : [cluster]
     const options = { avoid: [host], timeoutMs: connectTimeoutMs }
     const infos = await Promise.all(

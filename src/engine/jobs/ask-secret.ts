@@ -25,21 +25,27 @@ export async function askForSecret(
 ): Promise<Secret> {
   const { record, step, label } = question
   const handle = (await findRequest(question, job)) ?? (await sendRequest(question, job))
+
   for (;;) {
     job.signal.throwIfAborted()
     const secret = await job.secrets.take(handle, { job: record.id, step })
     if (secret) return secret
+
     if ((await job.secrets.state(handle)) === 'gone') throw new Refused('no-secret', { label, job: record.id })
     await pause(checkEveryMs, job.signal)
   }
 }
 
-const fieldOf = (step: string) => `step:secret ${step}` as const
+/** The field of the stored run that holds the handle of the request. */
+const getRequestField = (step: string) => `step:secret ${step}` as const
 
 /** The request that an earlier run of this step has sent, if it can still be answered. */
 async function findRequest({ step }: Question, job: { stored: StoredRun; secrets: Secrets }) {
-  const handle = job.stored.read<{ result: string }>(fieldOf(step))?.result
-  return handle !== undefined && (await job.secrets.state(handle)) !== 'gone' ? handle : undefined
+  const handle = job.stored.read<{ result: string }>(getRequestField(step))?.result
+  if (handle === undefined) return undefined
+
+  const state = await job.secrets.state(handle)
+  return state === 'gone' ? undefined : handle
 }
 
 async function sendRequest(
@@ -57,6 +63,7 @@ async function sendRequest(
     target,
     thread,
   })
-  await runs.write(id, token, fieldOf(step), { result: handle })
+
+  await runs.write(id, token, getRequestField(step), { result: handle })
   return handle
 }

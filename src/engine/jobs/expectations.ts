@@ -22,15 +22,15 @@ function findMigrations(expectation: Expectation | undefined): ExpectedChange[] 
  * who can write to Redis can hide a failure.
  */
 export class Expectations {
-  readonly #o: { redis: Redis; prefix: string; seal: Seal; now(): number }
+  readonly #options: { redis: Redis; prefix: string; seal: Seal; now(): number }
   #lastBegin: Promise<void> = Promise.resolve()
 
   constructor(options: { redis: Redis; prefix: string; seal: Seal; now(): number }) {
-    this.#o = options
+    this.#options = options
   }
 
   #hash(cluster: string): SealedHash<Expectation> {
-    const { redis, seal, prefix } = this.#o
+    const { redis, seal, prefix } = this.#options
     const key = `${prefix}:expected:${cluster}`
     return new SealedHash({ redis, seal, key, cluster, kind: 'expectation', purpose: 'expected' })
   }
@@ -46,7 +46,7 @@ export class Expectations {
   }
 
   async #begin(about: NewExpectation, forMs: number): Promise<void> {
-    const now = this.#o.now()
+    const now = this.#options.now()
     // After a crash, or in the next part of a job, what was caused before still belongs to the job.
     const before = (await this.list(about.cluster)).find(({ job }) => job === about.job)
     const changes = [...about.changes, ...findMigrations(before)]
@@ -55,26 +55,26 @@ export class Expectations {
 
   /** From now on new problems are incidents. After a success, those that the job has caused get a minute to disappear. */
   async end(cluster: string, job: string, { succeeded }: { succeeded: boolean }): Promise<void> {
-    const one = (await this.list(cluster)).find((each) => each.job === job)
-    const now = this.#o.now()
-    if (!one || one.until <= now) return
+    const expectation = (await this.list(cluster)).find((candidate) => candidate.job === job)
+    const now = this.#options.now()
+    if (!expectation || expectation.until <= now) return
 
-    if (!succeeded && one.afterFailureMs !== undefined) {
+    if (!succeeded && expectation.afterFailureMs !== undefined) {
       // Proxmox carries out the job's command all the same, so a node that was shut down stays off on purpose.
-      const until = Math.min(one.until, now + one.afterFailureMs)
-      await this.#save({ ...one, until, overBy: until, succeeded: true })
+      const until = Math.min(expectation.until, now + expectation.afterFailureMs)
+      await this.#save({ ...expectation, until, overBy: until, succeeded: true })
       return
     }
 
-    const ended = { ...one, until: now, overBy: succeeded ? now + settlesWithinMs : now }
+    const ended = { ...expectation, until: now, overBy: succeeded ? now + settlesWithinMs : now }
     await this.#save(succeeded ? { ...ended, succeeded } : ended)
   }
 
   async list(cluster: string): Promise<Expectation[]> {
     const hash = this.#hash(cluster)
     const all = await hash.values()
-    const old = all.filter(({ overBy }) => overBy < this.#o.now() - rememberMs).map(({ job }) => job)
-    await hash.delete(...old)
-    return all.filter(({ job }) => !old.includes(job))
+    const outdatedJobs = all.filter(({ overBy }) => overBy < this.#options.now() - rememberMs).map(({ job }) => job)
+    await hash.delete(...outdatedJobs)
+    return all.filter(({ job }) => !outdatedJobs.includes(job))
   }
 }

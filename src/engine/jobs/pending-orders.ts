@@ -1,3 +1,5 @@
+/** Stores orders, which are commands that a person has typed, while they wait for a confirmation or an approval. */
+
 import type { AuditEntry } from '../../core/audit.ts'
 import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../../core/orders/order.ts'
 import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
@@ -31,13 +33,14 @@ const readScript = `return {redis.call('HGET', KEYS[1], 'sealed'), redis.call('G
 /** A card can ask several times, each time from version 1. So each question is monitored by itself. */
 const questionId = ({ order, version, expiresAt }: PendingOrder) =>
   `${order.card} ${jobIdOf(order)} ${version} ${expiresAt}`
-const notYetAsked: RecordState = { revision: 0 }
-const open: RecordState = { revision: 1 }
-const closed: RecordState = { revision: 2, mayBeDeleted: true }
+
+const notYetAskedState: RecordState = { revision: 0 }
+const openState: RecordState = { revision: 1 }
+const closedState: RecordState = { revision: 2, mayBeDeleted: true }
 
 const orderId = (job: string) => `order-${job}`
 
-/** If this entry says that an order was rejected or cancelled: the id under which hosts remember that. */
+/** For an audit entry about a rejected or cancelled order, returns the id under which hosts remember its end. */
 export const droppedOrderOf = ({ kind, job }: Pick<AuditEntry, 'kind' | 'job'>): string | undefined =>
   (kind === 'rejected' || kind === 'dropped') && job !== undefined ? orderId(job) : undefined
 
@@ -49,7 +52,7 @@ export class RedisPendingOrders implements PendingOrders {
   readonly #track: TrackRecord
   readonly #hasEnded: (id: string) => Promise<boolean>
 
-  /** @param hasEnded from outside Redis; without it, anyone who can write to Redis can put a rejected order back */
+  /** @param hasEnded asks a source outside Redis; without it, anyone who can write to Redis can put a rejected order back */
   constructor(redis: Redis, prefix: string, seal: Seal, hasEnded = async (_id: string) => false) {
     this.#hasEnded = hasEnded
     this.#redis = redis
@@ -65,18 +68,21 @@ export class RedisPendingOrders implements PendingOrders {
   async find(card: string): Promise<PendingOrder | undefined> {
     const sealed = await this.#redis.hget(this.#key(card), 'sealed')
     const pending = this.#seal.unwrap<PendingOrder>('pending', card, sealed)
-    // An order of a version that did not store its time would match every task.
+    // Earlier versions of Quorum did not store the time of an order. Such an order would match every task.
     if (pending?.order.askedAt === undefined) return undefined
-    return (await this.#hasEnded(orderId(jobIdOf(pending.order)))) ? undefined : pending
+
+    const hasEnded = await this.#hasEnded(orderId(jobIdOf(pending.order)))
+    return hasEnded ? undefined : pending
   }
 
   async save(pending: PendingOrder): Promise<boolean> {
     const { version, order } = pending
     const sealed = this.#seal.wrap('pending', order.card, pending)
+
     const values = [version - 1, version, sealed, keepForSeconds]
     const keys = [this.#key(order.card), this.#tombstoneKey(order.card)]
     const isSaved = (await this.#redis.eval(saveScript, keys.length, ...keys, ...values)) === 1
-    if (isSaved) this.#track(questionId(pending), open)
+    if (isSaved) this.#track(questionId(pending), openState)
     return isSaved
   }
 
@@ -84,10 +90,11 @@ export class RedisPendingOrders implements PendingOrders {
     const { card } = pending.order
     const sealed = decision === undefined ? '' : this.#seal.wrap('decision', card, decision)
     const tombstone = this.#seal.wrap('tombstone', this.#tombstoneKey(card), true)
+
     const keys = [this.#key(card), this.#decisionKey(card), this.#tombstoneKey(card)]
     const values = [pending.version, sealed, keepForSeconds, tombstone, monitorForMs]
     const isRemoved = (await this.#redis.eval(removeScript, keys.length, ...keys, ...values)) === 1
-    if (isRemoved) this.#track(questionId(pending), closed)
+    if (isRemoved) this.#track(questionId(pending), closedState)
     return isRemoved
   }
 
@@ -96,11 +103,13 @@ export class RedisPendingOrders implements PendingOrders {
     const tombstoneKey = this.#tombstoneKey(card)
     const [sealed, tombstone] = (await this.#redis.eval(readScript, 2, this.#key(card), tombstoneKey)) as unknown[]
     const pending = this.#seal.unwrap<PendingOrder>('pending', card, sealed)
-    if (!pending) return this.#seal.unwrap('tombstone', tombstoneKey, tombstone) ? closed : undefined
-    if (questionId(pending) === id) return open
+
+    if (!pending) return this.#seal.unwrap('tombstone', tombstoneKey, tombstone) ? closedState : undefined
+    if (questionId(pending) === id) return openState
+
     const isEarlier =
       jobIdOf(pending.order) === job && pending.version < Number(version) && pending.expiresAt <= Number(expiresAt)
-    return isEarlier ? notYetAsked : closed
+    return isEarlier ? notYetAskedState : closedState
   }
 
   async decisionOf(card: string): Promise<Decision | undefined> {

@@ -14,7 +14,7 @@ interface Options extends RunOptions {
 }
 
 /** How long a stopped task may take to end. */
-const stopWithinMs = 60_000
+const stopTimeoutMs = 60_000
 
 /** The Proxmox tasks of one run: follows them on the card, keeps their warnings, and stops them. */
 export class RunTasks {
@@ -29,20 +29,30 @@ export class RunTasks {
   /** @throws Refused with the meaning of the task's last line if it failed */
   async follow(step: string, upid: string): Promise<TaskEnd> {
     const { board, card, proxmox, signal } = this.#options
-    const end = await board.follow(upid, signal, ({ exit, percent, logTail }) =>
-      card.showTask(step, exit === undefined ? percent && Math.min(percent, 99) : 100, logTail),
-    )
+    const end = await board.follow(upid, signal, ({ exit, percent, logTail }) => {
+      // The card shows 100 % only when the task has ended.
+      const runningPercent = percent && Math.min(percent, 99)
+      return card.showTask(step, exit === undefined ? runningPercent : 100, logTail)
+    })
+
     const { exit, logTail, starttime, endtime } = end
     if (exit === undefined) throw new Refused('task-vanished', { upid })
-    if (exit !== 'OK' && !exit.startsWith('WARNINGS')) throw await this.#explainFailure(upid, exit)
-    this.#warningsByUpid.set(upid, { step, warnings: await readTaskWarnings(proxmox(), { ...end, exit }) })
+
+    const hasSucceeded = exit === 'OK' || exit.startsWith('WARNINGS')
+    if (!hasSucceeded) throw await this.#explainFailure(upid, exit)
+
+    const warnings = await readTaskWarnings(proxmox(), { ...end, exit })
+    this.#warningsByUpid.set(upid, { step, warnings })
+
     const taskEnd = { upid, exit, log: logTail, starttime }
     return endtime === undefined ? taskEnd : { ...taskEnd, endtime }
   }
 
   async #explainFailure(upid: string, exit: string): Promise<Refused> {
     const { ports, proxmox, record } = this.#options
-    const [, , , , , type = '', vmid] = upid.split(':')
+    // A task's id has the form UPID:node:pid:pstart:starttime:type:id:user:
+    const [type = '', vmid] = upid.split(':').slice(5)
+
     const raw = await readTaskError(proxmox(), upid, exit)
     const cause = ports.explainLine(raw)
     const values = { type, job: record.id, vmid, cluster: record.cluster, ...cause?.values }
@@ -64,6 +74,7 @@ export class RunTasks {
     const { ports, record, worker } = this.#options
     const tasks = await ports.runs.tasks(record.id)
     const parts = worker.parts?.(record.payload) ?? []
+
     const errors = await requestEach(tasks, async ({ step, upid }) => {
       // The steps of part 2 begin with `2/`.
       const { unstoppable } = parts[Number.parseInt(step, 10) - 1]?.worker ?? worker
@@ -81,7 +92,8 @@ export class RunTasks {
   async #stop(upid: string): Promise<void> {
     const { board, effects, proxmox } = this.#options
     if ((await proxmox().task(upid)).exit !== undefined) return
+
     await effects.stop(upid)
-    await board.follow(upid, AbortSignal.timeout(stopWithinMs), () => {})
+    await board.follow(upid, AbortSignal.timeout(stopTimeoutMs), () => {})
   }
 }

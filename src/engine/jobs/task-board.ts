@@ -16,6 +16,12 @@ if holder and holder ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 return 1`
 
+/** Stores nothing for a task that nobody waits for any more. KEYS tracked states notice; ARGV upid sealedState. */
+const publishScript = `
+if redis.call('HEXISTS', KEYS[1], ARGV[1]) == 0 then return 0 end
+redis.call('HSET', KEYS[2], ARGV[1], ARGV[2])
+return redis.call('PUBLISH', KEYS[3], ARGV[1])`
+
 /** How often to check without a notice, as notices are lost while the connection is down. */
 const checkEveryMs = 2000
 
@@ -44,12 +50,14 @@ export class RedisTaskBoard implements TaskBoard {
     this.#base = `${options.prefix}:tasks:${options.cluster}`
     this.#holder = options.holder
     this.#seal = options.seal
+
     const channel = `${this.#base}:notice`
     options.subscriber.subscribe(channel).catch(() => {})
     options.subscriber.on('message', (from: string, notice: string) => {
       if (from !== channel) return
-      if (notice === 'tracked') for (const callback of this.#onTracked) callback()
-      else for (const callback of this.#waiters.get(notice) ?? []) callback()
+
+      const callbacks = notice === 'tracked' ? this.#onTracked : this.#waiters.get(notice)
+      for (const callback of callbacks ?? []) callback()
     })
   }
 
@@ -63,16 +71,13 @@ export class RedisTaskBoard implements TaskBoard {
   }
 
   async publish(upid: string, state: TaskState): Promise<void> {
-    // Nothing is stored for a task that nobody waits for any more.
-    const script = `
-if redis.call('HEXISTS', KEYS[1], ARGV[1]) == 0 then return 0 end
-redis.call('HSET', KEYS[2], ARGV[1], ARGV[2])
-return redis.call('PUBLISH', KEYS[3], ARGV[1])`
     const keys = [`${this.#base}:tracked`, `${this.#base}:states`, `${this.#base}:notice`]
+
     // Anyone who may write to a task's log could have written a secret there.
-    const exit = state.exit === undefined ? {} : { exit: redact(state.exit) }
-    const clean: TaskState = { ...state, ...exit, logTail: state.logTail.map(redact) }
-    await this.#redis.eval(script, 3, ...keys, upid, this.#seal.wrap('task', upid, clean))
+    const redacted: TaskState = { ...state, logTail: state.logTail.map(redact) }
+    if (state.exit !== undefined) redacted.exit = redact(state.exit)
+
+    await this.#redis.eval(publishScript, 3, ...keys, upid, this.#seal.wrap('task', upid, redacted))
   }
 
   onTracked(callback: () => void): () => void {
@@ -86,22 +91,27 @@ return redis.call('PUBLISH', KEYS[3], ARGV[1])`
    */
   async follow(upid: string, signal: AbortSignal, seen: (state: TaskState) => void): Promise<TaskState> {
     await this.#track(upid)
+
+    // A notice about the task ends the pause between two reads early.
     let notice = new AbortController()
     const callback = () => notice.abort()
     const waiters = this.#waiters.get(upid) ?? new Set()
     this.#waiters.set(upid, waiters.add(callback))
-    let last: string | null = null
+
+    let lastRaw: string | null = null
     try {
       for (;;) {
         signal.throwIfAborted()
         notice = new AbortController()
+
         const raw = await this.#redis.hget(`${this.#base}:states`, upid)
-        const state = raw === last ? undefined : this.#seal.unwrap<TaskState>('task', upid, raw)
+        const state = raw === lastRaw ? undefined : this.#seal.unwrap<TaskState>('task', upid, raw)
         if (state) {
-          last = raw
+          lastRaw = raw
           seen(state)
           if (!state.running) return state
         }
+
         await pause(checkEveryMs, AbortSignal.any([signal, notice.signal]))
         // A process that was frozen while this one took over its job untracks the task when it continues.
         if (!notice.signal.aborted) await this.#track(upid)

@@ -4,10 +4,10 @@ import { monitorForMs, type RecordState, type TrackRecord } from '../store/recor
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'
 
-const keep = 2000
-/** Of more channels than these, the one that was quiet for longest is forgotten. */
-const keepChannels = 200
-/** Since the last message. */
+const maxMessages = 2000
+/** With more channels than this, the one that was quiet for longest is forgotten. */
+const maxChannels = 200
+/** How long a channel is kept after its last message. */
 const keepForSeconds = 90 * 24 * 3600
 
 /**
@@ -55,8 +55,8 @@ return redis.call('GET', KEYS[1])`
 type Body = Pick<ListedMessage, 'author' | 'threadId' | 'onlyTo' | 'message'>
 
 /**
- * The messages of the web chat, signed. Every message and every edit gets the next number (`seq`) of its channel. Keeps
- * 2,000.
+ * The messages of the web chat, signed. Every message and every edit gets the next number (`seq`) of its channel. Each
+ * channel keeps its newest 2,000 messages.
  */
 export class ChannelLog {
   readonly #redis: Redis
@@ -75,6 +75,7 @@ export class ChannelLog {
     this.#redis = redis
     this.#subscriber = subscriber
     this.#prefix = prefix
+
     this.#subscriber.subscribe(`${prefix}:chan`).catch(() => {})
     this.#subscriber.on('message', (_channel: string, name: string) => {
       for (const listener of this.#listeners.get(name) ?? []) listener()
@@ -107,33 +108,25 @@ export class ChannelLog {
     const { counter, order, bodies, revisions, times } = this.#keys(channel)
     const { id, ...body } = entry
     const now = this.#now()
-    const seq = await this.#redis.eval(
-      writeScript,
-      7,
-      counter,
-      order,
-      bodies,
-      revisions,
-      times,
-      this.#channels,
-      lossKey(this.#prefix),
-      id,
-      this.#seal.wrap('message', `${channel}/${id}`, body),
-      keep,
-      now,
-      channel,
-      entry.onlyTo === undefined ? this.#seal.wrap('channel', channel, now) : '',
-      keepForSeconds,
-    )
-    if (seq === 0) return
+    const signedBody = this.#seal.wrap('message', `${channel}/${id}`, body)
+    // A private message does not change the time that the list of channels shows.
+    const signedNow = entry.onlyTo === undefined ? this.#seal.wrap('channel', channel, now) : ''
+
+    const keys = [counter, order, bodies, revisions, times, this.#channels, lossKey(this.#prefix)]
+    const args = [id, signedBody, maxMessages, now, channel, signedNow, keepForSeconds]
+    const seq = await this.#redis.eval(writeScript, keys.length, ...keys, ...args)
+    const isUnchanged = seq === 0
+    if (isUnchanged) return
+
     this.#track(channel, { revision: Number(seq) })
     await this.#redis.publish(`${this.#prefix}:chan`, channel)
-    if ((await this.#redis.hlen(this.#channels)) > keepChannels) await this.#forgetOldest()
+    if ((await this.#redis.hlen(this.#channels)) > maxChannels) await this.#forgetOldest()
   }
 
   async #forgetOldest(): Promise<void> {
     const [oldest] = (await this.list()).sort((a, b) => a.at.localeCompare(b.at))
     if (!oldest) return
+
     const { counter, ...messages } = this.#keys(oldest.name)
     // The counter stays for a while: other processes compare it with the number that they have seen.
     await this.#redis
@@ -164,21 +157,24 @@ export class ChannelLog {
   }
 
   /** The messages that have changed after `seq`, each once in its newest state, oldest change first. */
-  async after(channel: string, seq: number, most = keep): Promise<ListedMessage[]> {
+  async after(channel: string, seq: number, most = maxMessages): Promise<ListedMessage[]> {
     const { order, bodies, revisions, times } = this.#keys(channel)
     const flat = (await this.#redis.eval(readScript, 4, order, bodies, revisions, times, seq, most)) as string[]
+
     const messages: ListedMessage[] = []
     for (let i = 0; i < flat.length; i += 5) {
       const id = flat[i]!
-      const body = this.#seal.unwrap<Body>('message', `${channel}/${id}`, flat[i + 3])
-      // Somebody else has written it.
+      const [messageSeq, revision, signedBody, timeMs] = flat.slice(i + 1, i + 5)
+      const body = this.#seal.unwrap<Body>('message', `${channel}/${id}`, signedBody)
+      // A message without a valid signature was not written by Quorum.
       if (!body) continue
+
       messages.push({
         id,
-        seq: Number(flat[i + 1]),
+        seq: Number(messageSeq),
         channel,
-        revision: Number(flat[i + 2]),
-        at: new Date(Number(flat[i + 4])).toISOString(),
+        revision: Number(revision),
+        at: new Date(Number(timeMs)).toISOString(),
         ...body,
       })
     }

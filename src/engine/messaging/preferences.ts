@@ -15,22 +15,22 @@ export class RedisPreferences implements Preferences {
     this.#access = access
   }
 
-  #fieldOf = (identity: Identity) => {
+  #getHashField = (identity: Identity) => {
     const person = this.#access.person(identity)
     return person ? `person:${person.name}` : identity
   }
 
   async language(identity: Identity): Promise<Language | undefined> {
     // Somebody may have chosen a language before their account got a name.
-    const [ofPerson, ofAccount] = await this.#redis.hmget(
+    const [personLanguage, accountLanguage] = await this.#redis.hmget(
       `${this.#prefix}:languages`,
-      this.#fieldOf(identity),
+      this.#getHashField(identity),
       identity,
     )
-    return spoken(ofPerson ?? ofAccount ?? undefined)
+    return spoken(personLanguage ?? accountLanguage ?? undefined)
   }
 
   async setLanguage(identity: Identity, language: Language): Promise<void> {
-    await this.#redis.hset(`${this.#prefix}:languages`, this.#fieldOf(identity), language)
+    await this.#redis.hset(`${this.#prefix}:languages`, this.#getHashField(identity), language)
   }
 }
