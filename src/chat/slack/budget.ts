@@ -16,15 +16,15 @@ export class TextBudget {
   /** Slack does not document its limit; 11,000 characters were accepted. */
   left = 9000
 
-  escaped = (text: string, most: number): string => this.#take(cutEscaped, text, most)
+  escaped = (text: string, maxLength: number): string => this.#take(cutEscaped, text, maxLength)
 
-  codeBlock = (text: string, most: number): string =>
-    `\`\`\`${this.#take(cutCode, text.replaceAll('```', "'''"), most)}\`\`\``
+  codeBlock = (text: string, maxLength: number): string =>
+    `\`\`\`${this.#take(cutCode, text.replaceAll('```', "'''"), maxLength)}\`\`\``
 
   /** A code block of the lines that `choose` keeps. It gets them escaped, so that it counts what Slack counts. */
-  codeLines(lines: readonly string[], most: number, choose: (lines: string[], room: number) => string): string {
+  codeLines(lines: readonly string[], maxLength: number, choose: (lines: string[], room: number) => string): string {
     const escaped = lines.map((line) => escapeText(plainMoments(line)))
-    return this.codeBlock(unescapeText(choose(escaped, Math.min(most, this.left))), most)
+    return this.codeBlock(unescapeText(choose(escaped, Math.min(maxLength, this.left))), maxLength)
   }
 
   link(url: string, label: string): string {
@@ -33,8 +33,8 @@ export class TextBudget {
     return link
   }
 
-  #take(cut: (text: string, most: number) => string, text: string, most: number): string {
-    const kept = cut(text, Math.max(1, Math.min(most, this.left))) || '–'
+  #take(cut: (text: string, maxLength: number) => string, text: string, maxLength: number): string {
+    const kept = cut(text, Math.max(1, Math.min(maxLength, this.left))) || '–'
     this.left -= kept.length
     return kept
   }

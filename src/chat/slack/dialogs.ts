@@ -23,9 +23,9 @@ import { identityOf } from './place.ts'
 import { cut } from './texts.ts'
 
 /** Parts of the 3 s within which Slack wants an answer. */
-const findWithinMs = 1800
-const checkWithinMs = 800
-const completeWithinMs = 2000
+const findTimeoutMs = 1800
+const checkTimeoutMs = 800
+const completeTimeoutMs = 2000
 const longestFieldError = 300
 
 /** Opens the dialog that `find` returns; `none` if it returns none. */
@@ -36,8 +36,9 @@ export async function openDialog(
   find: () => Promise<OpenForm | undefined>,
 ): Promise<'opened' | 'none' | 'failed'> {
   try {
-    const form = await withTimeLimit(findWithinMs, find())
+    const form = await withTimeLimit(findTimeoutMs, find())
     if (form === undefined) return 'none'
+
     const view = modal(form, target)
     await health.watch('views.open', undefined, () => interactive.views.open({ trigger_id, view }))
     return 'opened'
@@ -50,9 +51,9 @@ export async function openDialog(
 }
 
 async function expandDialog(view: OpenView, user: string, ports: ListenPorts): Promise<ModalView> {
-  const about = readMetadata(view.private_metadata)
+  const metadata = readMetadata(view.private_metadata)
   try {
-    const form = about && (await ports.forms.reopen({ ...about, identity: identityOf(user) }))
+    const form = metadata && (await ports.forms.reopen({ ...metadata, identity: identityOf(user) }))
     if (form) return withAllFields(view, form)
     return withNote(view, say('formClosed', await ports.membership.localesOf(user)))
   } catch (error) {
@@ -63,19 +64,29 @@ async function expandDialog(view: OpenView, user: string, ports: ListenPorts): P
 
 /** What people do in dialogs: ask for more options, send, close, and type into fields that complete themselves. */
 export function listenToDialogs(app: App, ports: ListenPorts): void {
-  const { inbox, forms, membership, log } = ports
+  listenToMoreOptions(app, ports)
+  listenToSubmissions(app, ports)
+  listenToClosing(app, ports)
+  listenToSuggestions(app, ports)
+}
+
+function listenToMoreOptions(app: App, ports: ListenPorts): void {
   // Every click is acknowledged by `listenToButtons`.
   app.action<BlockAction>(moreOptions, async ({ body: { view, user } }) => {
     if (!view) return
     await ports.interactive.views.update({ view_id: view.id, view: await expandDialog(view, user.id, ports) })
   })
+}
+
+function listenToSubmissions(app: App, { inbox, forms, membership, log }: ListenPorts): void {
   app.view({ callback_id: /.*/, type: 'view_submission' }, async ({ ack, body, view }) => {
     const isNote = view.callback_id === noteCallback
-    const about = isNote || view.callback_id === formCallback ? readMetadata(view.private_metadata) : undefined
-    if (!about) return ack()
+    const metadata = isNote || view.callback_id === formCallback ? readMetadata(view.private_metadata) : undefined
+    if (!metadata) return ack()
+
     const values = submittedValues(view.state.values)
     // Without an answer in time the values are stored, and checked again there.
-    const faults = await withTimeLimit(checkWithinMs, forms.check(about.card, values)).catch(() => ({}))
+    const faults = await withTimeLimit(checkTimeoutMs, forms.check(metadata.card, values)).catch(() => ({}))
     const errors = Object.entries<string>(faults)
       .filter(([name]) => name in values)
       .map(([name, text]) => [name, cut(text, longestFieldError)])
@@ -84,35 +95,43 @@ export function listenToDialogs(app: App, ports: ListenPorts): void {
     const identity = identityOf(body.user.id)
     // One value can make an advanced field necessary, such as the server for the type of a storage.
     if (Object.keys(faults).length > 0 && hasMoreOptions(view)) {
-      const form = await withTimeLimit(findWithinMs, forms.reopen({ ...about, identity })).catch(() => undefined)
+      const form = await withTimeLimit(findTimeoutMs, forms.reopen({ ...metadata, identity })).catch(() => undefined)
       if (form) return ack({ response_action: 'update', view: withAllFields(view, form, faults) })
     }
 
     const locales = await membership.localesOf(body.user.id)
     const action = isNote ? 'note' : 'form.submit'
     try {
-      await inbox.clicked({ event: `slack:${view.id}`, identity, ...about, action, values, locales })
+      await inbox.clicked({ event: `slack:${view.id}`, identity, ...metadata, action, values, locales })
     } catch (error) {
       log.error({ error: (error as Error).message }, 'a form from Slack could not be stored')
-      const [first = ''] = Object.keys(values)
-      return ack({ response_action: 'errors', errors: { [first]: say('notStored', locales) } })
+      const [firstField = ''] = Object.keys(values)
+      return ack({ response_action: 'errors', errors: { [firstField]: say('notStored', locales) } })
     }
     await ack()
   })
+}
+
+function listenToClosing(app: App, { inbox, forms, membership }: ListenPorts): void {
   app.view({ callback_id: /.*/, type: 'view_closed' }, async ({ ack, body, view }) => {
     await ack()
-    const about = view.callback_id === formCallback ? readMetadata(view.private_metadata) : undefined
-    if (!about || !(await forms.waits(about.card))) return
+    const metadata = view.callback_id === formCallback ? readMetadata(view.private_metadata) : undefined
+    if (!metadata || !(await forms.waits(metadata.card))) return
+
     const locales = await membership.localesOf(body.user.id)
     const event = `slack:${view.id}:closed`
-    await inbox.clicked({ event, identity: identityOf(body.user.id), ...about, action: 'form.cancel', locales })
+    await inbox.clicked({ event, identity: identityOf(body.user.id), ...metadata, action: 'form.cancel', locales })
   })
+}
+
+function listenToSuggestions(app: App, { forms }: ListenPorts): void {
   app.options<'block_suggestion'>({ type: 'block_suggestion', action_id: /.*/ }, async ({ ack, options, body }) => {
-    const about = readMetadata(options.view?.private_metadata ?? '')
-    if (!about || !options.action_id.startsWith(fieldAction)) return ack({ options: [] })
-    const asker = { ...about, identity: identityOf(body.user.id) }
+    const metadata = readMetadata(options.view?.private_metadata ?? '')
+    if (!metadata || !options.action_id.startsWith(fieldAction)) return ack({ options: [] })
+
+    const asker = { ...metadata, identity: identityOf(body.user.id) }
     const field = options.action_id.slice(fieldAction.length)
-    const found = await withTimeLimit(completeWithinMs, forms.choices(asker, field, options.value)).catch(() => [])
+    const found = await withTimeLimit(completeTimeoutMs, forms.choices(asker, field, options.value)).catch(() => [])
     await ack({ options: selectOptions(found, options.value) })
   })
 }

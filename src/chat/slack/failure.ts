@@ -67,7 +67,7 @@ export interface Failure {
   kind: FailureKind
   /** Slack's error code; absent if Slack did not answer with one. */
   code?: string | undefined
-  /** Of a `throttled` call. */
+  /** How long to wait after a `throttled` call. */
   retryAfterMs: number
   /** The scope that is missing. */
   scope?: string | undefined
@@ -80,9 +80,11 @@ export function classifyFailure(error: unknown): Failure {
     retryAfter?: number
     data?: { error?: string; needed?: string }
   }
+
   const retryAfterMs = (retryAfter ?? 1) * 1000
   if (code === 'slack_webapi_rate_limited_error') return { kind: 'throttled', retryAfterMs }
-  const says = data?.error
-  const kind = says === undefined ? 'unavailable' : (kinds[says] ?? 'refused')
-  return { kind, code: says, retryAfterMs, scope: data?.needed }
+
+  const slackCode = data?.error
+  const kind = slackCode === undefined ? 'unavailable' : (kinds[slackCode] ?? 'refused')
+  return { kind, code: slackCode, retryAfterMs, scope: data?.needed }
 }

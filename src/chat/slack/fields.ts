@@ -8,11 +8,11 @@ import { mrkdwn, section, smallText, type TextBudget } from './budget.ts'
 
 /** Slack's limits: docs.slack.dev/reference/block-kit. A value leaves room for its name within 2000 characters. */
 const limits = { textsInBlock: 10, name: 100, value: 1890, shell: 2850 }
-const mostFields = 30
+const maxFields = 30
 /** Further fields are left out when less room than this remains. */
-const leastForField = 200
+const minRoomForField = 200
 /** Half of a phone's width holds this many characters in two lines. */
-const longestInColumn = 32
+const maxColumnLength = 32
 
 /** Short values stand in two columns, and sentences get the whole width. The order stays. */
 export function fieldBlocks(fields: readonly Field[], language: Language, budget: TextBudget): KnownBlock[] {
@@ -20,8 +20,8 @@ export function fieldBlocks(fields: readonly Field[], language: Language, budget
   let columns: MrkdwnElement[] = []
   let shownCount = 0
 
-  for (const field of fields.slice(0, mostFields)) {
-    if (budget.left < leastForField) break
+  for (const field of fields.slice(0, maxFields)) {
+    if (budget.left < minRoomForField) break
     const text = `*${budget.escaped(field.name, limits.name)}*\n${writeValue(field, budget)}`
     shownCount += 1
 
@@ -43,8 +43,8 @@ export function fieldBlocks(fields: readonly Field[], language: Language, budget
 /** Fields of secondary interest, in small type. */
 export function detailBlocks(details: readonly Field[], language: Language, budget: TextBudget): KnownBlock[] {
   const texts: MrkdwnElement[] = []
-  for (const field of details.slice(0, mostFields)) {
-    if (budget.left < leastForField) break
+  for (const field of details.slice(0, maxFields)) {
+    if (budget.left < minRoomForField) break
     texts.push(mrkdwn(`*${budget.escaped(field.name, limits.name)}* ${writeValue(field, budget)}`))
   }
 
@@ -70,5 +70,5 @@ function writeValue(field: Field, budget: TextBudget): string {
 function fitsColumn({ name, value, short }: Field): boolean {
   const shown = plainMoments(short ?? value)
   const isSentence = shown.includes(' ') && /[.!?]$/.test(shown)
-  return Math.max(shown.length, name.length) <= longestInColumn && !shown.includes('\n') && !isSentence
+  return Math.max(shown.length, name.length) <= maxColumnLength && !shown.includes('\n') && !isSentence
 }

@@ -2,7 +2,7 @@ import type { Log } from '../cards.ts'
 import { classifyFailure, type Failure } from './failure.ts'
 
 /** Refusals that concern one message or one dialog, so there is nothing to repair. */
-const harmless = new Set([
+const harmlessCodes = new Set([
   'message_not_found',
   'thread_not_found',
   'user_not_found',
@@ -27,12 +27,12 @@ export class SlackHealth {
     return !this.#isRevoked
   }
 
-  /** One line for each: `chat.postMessage in C1: is_archived`. */
+  /** Returns one line for each refused call: `chat.postMessage in C1: is_archived`. */
   troubles(): string[] {
     return [...this.#troubles.values()]
   }
 
-  /** Runs a call and notes whether Slack refuses it. `channel`: absent if it is about none. */
+  /** Runs a call and notes whether Slack refuses it. */
   async watch<T>(method: string, channel: string | undefined, call: () => Promise<T>): Promise<T> {
     const key = `${method} ${channel ?? ''}`
     try {
@@ -41,30 +41,33 @@ export class SlackHealth {
       if (this.#troubles.delete(key)) this.#log.info({ method, channel }, 'Slack accepts this call again')
       return answer
     } catch (error) {
-      this.#note(key, method, channel, classifyFailure(error))
+      this.#recordFailure(key, method, channel, classifyFailure(error))
       throw error
     }
   }
 
-  #note(key: string, method: string, channel: string | undefined, failure: Failure): void {
+  #recordFailure(key: string, method: string, channel: string | undefined, failure: Failure): void {
     const { kind, code, scope } = failure
     if (kind === 'revoked') this.#isRevoked = true
-    if (code === undefined || harmless.has(code)) return
+    if (code === undefined || harmlessCodes.has(code)) return
+
     const where = channel === undefined ? '' : ` in ${channel}`
     const trouble = `${method}${where}: ${code}${scope === undefined ? '' : ` (${scope})`}`
     if (this.#troubles.get(key) === trouble) return
+
     this.#troubles.set(key, trouble)
-    this.#log.error({ method, channel, code, scope }, remedyOf(failure))
+    this.#log.error({ method, channel, code, scope }, describeRemedy(failure))
   }
 }
 
-function remedyOf({ kind, code, scope = '' }: Failure): string {
+function describeRemedy({ kind, code, scope = '' }: Failure): string {
   if (kind === 'revoked') return 'Slack refuses the bot token: install the app again and configure the new token'
   if (kind === 'missing-scope') {
     return `the Slack app lacks the scope ${scope}: apply the manifest of "quorum register slack --manifest" and install the app again`
   }
   if (code === 'is_archived') return 'the Slack channel is archived: configure another one'
-  if (code === 'not_in_channel' || code === 'channel_not_found')
+  if (code === 'not_in_channel' || code === 'channel_not_found') {
     return 'the bot is not in the Slack channel: /invite it'
+  }
   return 'Slack refuses this call'
 }

@@ -50,10 +50,18 @@ interface Teams {
 function ignoreOtherWorkspaces(app: App, { membership, log }: ListenPorts): void {
   app.use(async (args) => {
     const { team_id, team, view, authorizations = [] } = args.body as Teams
-    const ids = [team_id, team?.id, view?.app_installed_team_id, ...authorizations.map((one) => one.team_id)]
+    const ids = [
+      team_id,
+      team?.id,
+      view?.app_installed_team_id,
+      ...authorizations.map((authorization) => authorization.team_id),
+    ]
     const teams = ids.filter((id) => typeof id === 'string')
-    const own = membership.self?.team
-    if (own === undefined || teams.length === 0 || teams.includes(own)) return args.next()
+
+    const ourTeam = membership.self?.team
+    const isUnknown = ourTeam === undefined || teams.length === 0
+    if (isUnknown || teams.includes(ourTeam)) return args.next()
+
     log.warn({ teams }, 'an event from another Slack workspace was ignored')
     await (args as { ack?: () => Promise<void> }).ack?.()
   })
@@ -63,22 +71,24 @@ function listenToCommands(app: App, ports: ListenPorts): void {
   const { inbox, membership, log, responses } = ports
   app.command(/.*/, async ({ ack, command }) => {
     const locales = await membership.localesOf(command.user_id)
-    const said: TypedLine = {
+    const typedLine: TypedLine = {
       event: `slack:${command.team_id}:${command.trigger_id}`,
       identity: identityOf(command.user_id),
       target: targetOf(command.channel_id),
       text: readTyped(command.text) || 'help',
       locales,
     }
-    responses.keep(ports.cardOf.said(said.event), command.response_url, command.user_id)
+    responses.keep(ports.cardOf.said(typedLine.event), command.response_url, command.user_id)
+
     try {
-      await inbox.said(said)
+      await inbox.said(typedLine)
     } catch (error) {
       log.error({ error: (error as Error).message }, 'a command from Slack could not be stored')
       return ack({ response_type: 'ephemeral', text: say('notStored', locales) })
     }
+
     await ack()
     // If this fails, the card has a button that opens the same dialog.
-    await openDialog(ports, command.trigger_id, said.target, () => ports.forms.prepare(said))
+    await openDialog(ports, command.trigger_id, typedLine.target, () => ports.forms.prepare(typedLine))
   })
 }

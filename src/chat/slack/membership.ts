@@ -8,7 +8,7 @@ import type { SlackHealth } from './health.ts'
 const freshMs = 2 * 60_000
 const localeFreshMs = 60 * 60_000
 /** Events wait for the locale of their author, and Slack waits for their acknowledgement. */
-const localeWithinMs = 500
+const localeTimeoutMs = 500
 
 interface Member {
   /** A member of our workspace: no guest, no bot, not deactivated. */
@@ -30,14 +30,14 @@ interface Options {
  * installed have any. While Slack cannot be asked, nobody gains a group.
  */
 export class SlackMembership implements Membership {
-  readonly #o: Options
+  readonly #options: Options
   readonly #members: AnswerCache<Member | undefined>
   readonly #groups: AnswerCache<ReadonlyMap<string, readonly string[]>>
   readonly #names = new Map<Identity, string>()
   #self: { team: string; user: string } | undefined
 
   constructor(options: Options) {
-    this.#o = options
+    this.#options = options
     const { now, log } = options
     const onError = ({ message }: Error) => log.warn({ error: message }, 'Slack does not say who its members are')
     this.#members = new AnswerCache({ freshMs, now, onError })
@@ -46,13 +46,18 @@ export class SlackMembership implements Membership {
 
   async groupsOf(identity: Identity): Promise<readonly string[]> {
     const user = /^slack:([UW][A-Z0-9]+)$/.exec(identity)?.[1]
-    const { members, groups } = this.#o.names
+    const { members, groups } = this.#options.names
     if (user === undefined || !(members || groups)) return []
-    const member = await this.#members.get(user, () => this.#askMember(user))
+
+    const member = await this.#members.get(user, () => this.#fetchMember(user))
     if (!member?.isFull) return []
-    const all = (groups && (await this.#groups.get('all', () => this.#askGroups()))) || []
-    const own = [...all].filter(([, users]) => users.includes(user)).map(([group]) => `slack:group:${group}`)
-    return ['slack:*', ...own]
+
+    const usersByGroup = groups ? await this.#groups.get('all', () => this.#fetchGroups()) : undefined
+    const identities = ['slack:*']
+    for (const [group, users] of usersByGroup ?? []) {
+      if (users.includes(user)) identities.push(`slack:group:${group}`)
+    }
+    return identities
   }
 
   /** The name that Slack shows, once Slack has been asked about this person. */
@@ -62,8 +67,8 @@ export class SlackMembership implements Membership {
 
   /** The language tag of a person, such as `es-EC`; empty if Slack does not say it in time. */
   async localesOf(user: string): Promise<string[]> {
-    const asking = this.#members.get(user, () => this.#askMember(user), localeFreshMs)
-    const member = await withTimeLimit(localeWithinMs, asking).catch(() => undefined)
+    const request = this.#members.get(user, () => this.#fetchMember(user), localeFreshMs)
+    const member = await withTimeLimit(localeTimeoutMs, request).catch(() => undefined)
     return member?.locale === undefined ? [] : [member.locale]
   }
 
@@ -74,29 +79,30 @@ export class SlackMembership implements Membership {
 
   async askSelf(): Promise<{ team: string; user: string }> {
     if (this.#self) return this.#self
-    const { client, health } = this.#o
+
+    const { client, health } = this.#options
     const { team_id, user_id } = await health.watch('auth.test', undefined, () => client.auth.test())
     this.#self = { team: team_id!, user: user_id! }
     return this.#self
   }
 
-  async #askMember(user: string): Promise<Member | undefined> {
-    const { client, health } = this.#o
+  async #fetchMember(user: string): Promise<Member | undefined> {
+    const { client, health } = this.#options
     try {
-      const [{ team }, { user: about }] = await Promise.all([
+      const [{ team }, { user: account }] = await Promise.all([
         this.askSelf(),
         health.watch('users.info', undefined, () => client.users.info({ user, include_locale: true })),
       ])
-      if (!about) return undefined
+      if (!account) return undefined
 
-      const name = about.profile?.display_name || about.real_name || about.name
+      const name = account.profile?.display_name || account.real_name || account.name
       if (name) this.#names.set(`slack:${user}`, name)
 
       // On Enterprise Grid a person can be in several workspaces, and `team_id` names at most one of them.
-      const isInWorkspace = about.team_id === team || about.enterprise_user?.teams?.includes(team) === true
-      const isOutside = !isInWorkspace || about.is_stranger || about.is_restricted || about.is_ultra_restricted
-      const isFull = !isOutside && !about.is_bot && !about.deleted && user !== 'USLACKBOT'
-      return { isFull, locale: about.locale }
+      const isInWorkspace = account.team_id === team || account.enterprise_user?.teams?.includes(team) === true
+      const isOutside = !isInWorkspace || account.is_stranger || account.is_restricted || account.is_ultra_restricted
+      const isFull = !isOutside && !account.is_bot && !account.deleted && user !== 'USLACKBOT'
+      return { isFull, locale: account.locale }
     } catch (error) {
       if (['user_not_found', 'user_not_visible'].includes(classifyFailure(error).code ?? '')) return undefined
       throw error
@@ -104,8 +110,8 @@ export class SlackMembership implements Membership {
   }
 
   /** The members of each user group, by its id. */
-  async #askGroups(): Promise<ReadonlyMap<string, readonly string[]>> {
-    const { client, health } = this.#o
+  async #fetchGroups(): Promise<ReadonlyMap<string, readonly string[]>> {
+    const { client, health } = this.#options
     const { usergroups = [] } = await health.watch('usergroups.list', undefined, () =>
       client.usergroups.list({ include_users: true }),
     )

@@ -49,17 +49,17 @@ export function listenToMessages(app: App, ports: ListenPorts): void {
 async function store(message: PersonMessage, id: string, command: string, ports: ListenPorts): Promise<void> {
   const { inbox, membership, responses, log } = ports
   const { user, channel, thread_ts } = message
-  const said: TypedLine = {
+  const typedLine: TypedLine = {
     event: `slack:${id}`,
     identity: identityOf(user),
     target: targetOf(channel),
     text: command || 'help',
     locales: await membership.localesOf(user),
   }
-  if (thread_ts !== undefined) said.thread = threadKey(channel, thread_ts)
+  if (thread_ts !== undefined) typedLine.thread = threadKey(channel, thread_ts)
 
-  responses.keep(ports.cardOf.said(said.event), undefined, user)
-  await inbox.said(said).catch((error: Error) => {
+  responses.keep(ports.cardOf.said(typedLine.event), undefined, user)
+  await inbox.said(typedLine).catch((error: Error) => {
     log.error({ error: error.message }, 'a message from Slack could not be stored')
     throw error
   })

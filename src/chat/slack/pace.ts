@@ -1,3 +1,5 @@
+/** Rate limiting for posting and editing cards, which are the bot's messages in Slack. */
+
 interface Rate {
   everyMs: number
   /** How many calls can follow each other at once after a pause. */
@@ -28,24 +30,29 @@ class Schedule {
     return (this.#rate.burst - 1) * this.#rate.everyMs
   }
 
-  /** Milliseconds that the caller has to wait; 0: it may call now, which counts as done. */
+  /** Returns the milliseconds that the caller has to wait. With 0 it may call now, and the call is counted. */
   take(caller: string, now: number): number {
-    const reserved = this.#reserved.get(caller)
-    if (reserved !== undefined && reserved > now) return reserved - now
-    this.#reserved.delete(caller)
-    if (reserved !== undefined) return 0
-    const at = this.dueAt - this.#leewayMs
+    const reservedAt = this.#reserved.get(caller)
+    if (reservedAt !== undefined) {
+      if (reservedAt > now) return reservedAt - now
+
+      this.#reserved.delete(caller)
+      return 0
+    }
+
+    const allowedAt = this.dueAt - this.#leewayMs
     this.dueAt = Math.max(this.dueAt, now) + this.#rate.everyMs
-    if (at <= now) return 0
-    this.#reserved.set(caller, at)
-    return at - now
+    if (allowedAt <= now) return 0
+
+    this.#reserved.set(caller, allowedAt)
+    return allowedAt - now
   }
 
   /** Moves everything so that the next call comes at `until`. */
   pause(until: number): void {
-    const first = Math.min(until, ...this.#reserved.values())
-    for (const [caller, at] of this.#reserved) this.#reserved.set(caller, at + until - first)
-    this.dueAt = Math.max(this.dueAt + until - first, until + this.#leewayMs)
+    const firstCallAt = Math.min(until, ...this.#reserved.values())
+    for (const [caller, at] of this.#reserved) this.#reserved.set(caller, at + until - firstCallAt)
+    this.dueAt = Math.max(this.dueAt + until - firstCallAt, until + this.#leewayMs)
   }
 
   isIdle(now: number): boolean {
@@ -54,8 +61,8 @@ class Schedule {
 }
 
 /**
- * Keeps the calls to Slack within its limits. A final state gets the next free time; a state that is soon replaced is sent only
- * while no final state waits.
+ * Keeps the calls to Slack within its limits. A final state gets the next free time; a passing state, such as progress,
+ * is soon replaced and is sent only while no final state waits.
  */
 export class Pace {
   readonly #now: () => number
@@ -69,43 +76,54 @@ export class Pace {
     this.#now = now
   }
 
-  /** Milliseconds until this card may be edited; 0: now, which counts as done. */
+  /** Returns the milliseconds until this card may be edited. With 0 the edit is counted. */
   edit(card: string, isPassing: boolean): number {
     const now = this.#now()
-    if (!isPassing) {
-      this.#passing.delete(card)
-      return this.#edits.take(card, now)
-    }
-    const at = this.#passing.get(card) ?? this.#passingDueAt
-    if (this.#edits.dueAt <= now && at <= now) {
+    if (isPassing) return this.#editWhenIdle(card, now)
+
+    this.#passing.delete(card)
+    return this.#edits.take(card, now)
+  }
+
+  /** Allows the edit only if no other one is due. Otherwise the card gets a time to ask again, which reserves nothing. */
+  #editWhenIdle(card: string, now: number): number {
+    const turnAt = this.#passing.get(card) ?? this.#passingDueAt
+    if (this.#edits.dueAt <= now && turnAt <= now) {
       this.#passing.delete(card)
       this.#edits.take(card, now)
       this.#passingDueAt = Math.max(this.#passingDueAt, this.#edits.dueAt)
       return 0
     }
-    if (at > now && this.#passing.has(card)) return at - now
-    const next = Math.max(this.#edits.dueAt, this.#passingDueAt)
-    this.#passing.set(card, next)
-    this.#passingDueAt = Math.min(next + editRate.everyMs, now + longestWaitMs)
-    return Math.max(1, next - now)
+
+    const isWaitingForTurn = turnAt > now && this.#passing.has(card)
+    if (isWaitingForTurn) return turnAt - now
+
+    const nextTurnAt = Math.max(this.#edits.dueAt, this.#passingDueAt)
+    this.#passing.set(card, nextTurnAt)
+    this.#passingDueAt = Math.min(nextTurnAt + editRate.everyMs, now + longestWaitMs)
+    return Math.max(1, nextTurnAt - now)
   }
 
-  /** Milliseconds until this card may be posted to its channel; 0: now, which counts as done. */
+  /** Returns the milliseconds until this card may be posted to its channel. With 0 the post is counted. */
   post(card: string, channel: string): number {
-    return this.#postsTo(channel).take(card, this.#now())
+    return this.#getPostSchedule(channel).take(card, this.#now())
   }
 
   /** Slack has refused a call for this long. */
   pause(kind: 'edit' | 'post', channel: string, ms: number): void {
-    const schedule = kind === 'edit' ? this.#edits : this.#postsTo(channel)
+    const schedule = kind === 'edit' ? this.#edits : this.#getPostSchedule(channel)
     schedule.pause(this.#now() + ms)
   }
 
-  #postsTo(channel: string): Schedule {
-    const known = this.#posts.get(channel)
-    if (known) return known
+  #getPostSchedule(channel: string): Schedule {
+    const existing = this.#posts.get(channel)
+    if (existing) return existing
+
     const now = this.#now()
-    for (const [other, schedule] of this.#posts) if (schedule.isIdle(now)) this.#posts.delete(other)
+    for (const [otherChannel, schedule] of this.#posts) {
+      if (schedule.isIdle(now)) this.#posts.delete(otherChannel)
+    }
+
     const schedule = new Schedule(postRate)
     this.#posts.set(channel, schedule)
     return schedule

@@ -2,8 +2,8 @@ import type { Rendered } from './render.ts'
 
 /** Slack's limits: five answers within 30 minutes. */
 const validMs = 29 * 60_000
-const mostUses = 5
-const answerWithinMs = 5000
+const maxUses = 5
+const requestTimeoutMs = 5000
 
 /**
  * The `response_url` of each slash command and click, by the card that answers it. Through it a person gets an answer also where the
@@ -24,6 +24,7 @@ export class ResponseUrls {
       if (now - at < validMs) break
       this.#urls.delete(other)
     }
+
     this.#urls.delete(card)
     this.#urls.set(card, { url, user, at: now, uses: 0 })
   }
@@ -40,14 +41,18 @@ export class ResponseUrls {
 
   /** Shows the card to the person who typed the command. False if there is no URL, or it does not work any more. */
   async send(card: string, { text, blocks }: Rendered): Promise<boolean> {
-    const known = this.#urls.get(card)
-    if (known?.url === undefined || known.uses >= mostUses || this.#now() - known.at >= validMs) return false
-    known.uses += 1
-    const response = await fetch(known.url, {
+    const entry = this.#urls.get(card)
+    if (entry?.url === undefined) return false
+
+    const isExpired = entry.uses >= maxUses || this.#now() - entry.at >= validMs
+    if (isExpired) return false
+
+    entry.uses += 1
+    const response = await fetch(entry.url, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ response_type: 'ephemeral', replace_original: false, text, blocks }),
-      signal: AbortSignal.timeout(answerWithinMs),
+      signal: AbortSignal.timeout(requestTimeoutMs),
       redirect: 'error',
     }).catch(() => undefined)
     return response?.ok === true

@@ -13,14 +13,14 @@ interface Scopes {
 /** The scopes that the bot token has, and those that the bot uses. */
 export async function lookAtScopes(client: webApi.WebClient): Promise<Scopes> {
   const answer = await client.auth.test()
-  // The header x-oauth-scopes, which every answer carries.
+  // The scopes come from the header x-oauth-scopes, which every answer carries.
   const held = answer.response_metadata?.scopes
   if (!held) throw new Error('Slack did not say which scopes the token has')
   return { held, wanted: botScopes, expiresInSeconds: answer.expires_in }
 }
 
 /**
- * The same without a running bot. Also tries the app-level token, whose scope is `connections:write`.
+ * Reads the scopes without a running bot. Also tries the app-level token, whose scope is `connections:write`.
  * @throws Error with the name of the token that Slack refuses
  */
 export async function lookAtTokens(tokens: {
@@ -30,15 +30,22 @@ export async function lookAtTokens(tokens: {
 }): Promise<Scopes> {
   const { botToken, appToken, apiUrl } = tokens
   const options = { ...clientOptions(apiUrl, 5000), logLevel: webApi.LogLevel.ERROR }
-  const named = (name: string) => (error: Error) => Promise.reject(new Error(`${name}: ${error.message}`))
-  const scopes = await lookAtScopes(new webApi.WebClient(botToken.reveal(), options)).catch(named('botToken'))
+
+  const botClient = new webApi.WebClient(botToken.reveal(), options)
+  const scopes = await lookAtScopes(botClient).catch(rejectForToken('botToken'))
   if (!appToken) return scopes
-  const { held, wanted } = scopes
-  const connect = 'connections:write'
-  const app = new webApi.WebClient(appToken.reveal(), options)
-  const canConnect = await app.apps.connections.open({}).then(
+
+  const appClient = new webApi.WebClient(appToken.reveal(), options)
+  const canConnect = await appClient.apps.connections.open({}).then(
     () => true,
-    (error) => (error.data?.error === 'missing_scope' ? false : named('appToken')(error)),
+    (error) => (error.data?.error === 'missing_scope' ? false : rejectForToken('appToken')(error)),
   )
-  return { ...scopes, held: canConnect ? [...held, connect] : held, wanted: [...wanted, connect] }
+
+  const { held, wanted } = scopes
+  const connectScope = 'connections:write'
+  return { ...scopes, held: canConnect ? [...held, connectScope] : held, wanted: [...wanted, connectScope] }
 }
+
+/** Returns an error handler that puts the name of the token in front of Slack's message. */
+const rejectForToken = (tokenName: string) => (error: Error) =>
+  Promise.reject(new Error(`${tokenName}: ${error.message}`))

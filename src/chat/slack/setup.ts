@@ -15,10 +15,10 @@ interface Member {
 
 type SlackUser = NonNullable<webApi.UsersListResponse['members']>[number]
 
-const clientOf = ({ botToken, apiUrl }: SlackWorkspace): webApi.WebClient =>
+const createClient = ({ botToken, apiUrl }: SlackWorkspace): webApi.WebClient =>
   new webApi.WebClient(botToken.reveal(), { ...clientOptions(apiUrl, callWithinMs), logLevel: webApi.LogLevel.ERROR })
 
-const peopleAmong = (users: SlackUser[]): Member[] =>
+const toActiveMembers = (users: SlackUser[]): Member[] =>
   users
     .filter((user) => !user.deleted && !user.is_bot && user.id !== 'USLACKBOT')
     .map(({ id = '', name, real_name, profile }) => ({
@@ -28,20 +28,22 @@ const peopleAmong = (users: SlackUser[]): Member[] =>
 
 /** The person with this member ID. Slack cannot search by name, so for a name the result is everybody. */
 export async function listCandidates(workspace: SlackWorkspace, nameOrId: string): Promise<Member[]> {
-  const client = clientOf(workspace)
-  if (/^[UW](?=.*\d)[A-Z\d]{8,}$/.test(nameOrId)) {
+  const client = createClient(workspace)
+  const isMemberId = /^[UW](?=.*\d)[A-Z\d]{8,}$/.test(nameOrId)
+  if (isMemberId) {
     const { user } = await client.users.info({ user: nameOrId })
-    return peopleAmong([user as SlackUser])
+    return toActiveMembers([user as SlackUser])
   }
+
   const members: Member[] = []
   for await (const page of client.paginate('users.list', { limit: 1000 })) {
-    members.push(...peopleAmong((page as webApi.UsersListResponse).members ?? []))
+    members.push(...toActiveMembers((page as webApi.UsersListResponse).members ?? []))
   }
   return members
 }
 
 /** Returns the ID of the channel. Slack also accepts its name here, so the app needs no scope to list channels. */
 export async function postText(workspace: SlackWorkspace, channel: string, text: string): Promise<string> {
-  const posted = await clientOf(workspace).chat.postMessage({ channel, text })
+  const posted = await createClient(workspace).chat.postMessage({ channel, text })
   return posted.channel ?? channel
 }

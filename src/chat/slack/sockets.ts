@@ -6,7 +6,14 @@ import { callWithinMs, clientOptions } from './clients.ts'
 
 const firstWaitMs = 500
 const longestWaitMs = 30_000
-const closeWithinMs = 1000
+const closeTimeoutMs = 1000
+
+interface SocketOptions {
+  appToken: Secret
+  apiUrl: string | undefined
+  logger: Logger
+  log: Log
+}
 
 export interface Socket {
   receiver: SocketModeReceiver
@@ -20,17 +27,7 @@ export interface Socket {
  * A socket that is reconnected here and not by Slack's SDK: that leaves 5 s without a socket at each refresh, and if Slack
  * refuses the new one, an unhandled rejection (socket-mode 3.1.0, SocketModeClient.delayReconnectAttempt).
  */
-export function openSocket({
-  appToken,
-  apiUrl,
-  logger,
-  log,
-}: {
-  appToken: Secret
-  apiUrl: string | undefined
-  logger: Logger
-  log: Log
-}): Socket {
+export function openSocket({ appToken, apiUrl, logger, log }: SocketOptions): Socket {
   const receiver = new SocketModeReceiver({
     appToken: appToken.reveal(),
     logger,
@@ -40,7 +37,7 @@ export function openSocket({
   const { client } = receiver
   const ended = new AbortController()
 
-  async function keep(onFirstTry: () => void): Promise<void> {
+  async function connectUntilClosed(onFirstTry: () => void): Promise<void> {
     let waitMs = firstWaitMs
     while (!ended.signal.aborted) {
       const disconnected = new Promise<void>((resolve) => client.once('disconnected', () => resolve()))
@@ -62,10 +59,10 @@ export function openSocket({
   return {
     receiver,
     isConnected: () => client.websocket?.isActive() === true,
-    keepConnected: () => new Promise((resolve) => void keep(resolve)),
+    keepConnected: () => new Promise((resolve) => void connectUntilClosed(resolve)),
     async close() {
       ended.abort()
-      if (client.websocket) await Promise.race([client.disconnect().catch(() => {}), pause(closeWithinMs)])
+      if (client.websocket) await Promise.race([client.disconnect().catch(() => {}), pause(closeTimeoutMs)])
     },
   }
 }

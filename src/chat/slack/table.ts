@@ -10,7 +10,7 @@ import { smallText } from './budget.ts'
 import { cut, cutEscaped, dateFormats } from './texts.ts'
 
 /** Slack's limits are 100 rows, 20 columns and 10,000 characters in all cells (docs.slack.dev, table block). */
-const limits = { rows: 99, columns: 20, all: 9000, note: 200 }
+const limits = { rows: 99, columns: 20, characters: 9000, note: 200 }
 
 /** A table, and below it the headings of the columns that Slack has no room for. */
 export function tableBlocks(table: Table, language: Language): KnownBlock[] {
@@ -29,33 +29,45 @@ export function tableBlocks(table: Table, language: Language): KnownBlock[] {
 /** Rows that do not fit are counted in the last row. Slack refuses empty cells and rows of different lengths. */
 function tableBlock(columns: string[], rows: string[][], language: Language): TableBlock {
   const width = Math.min(columns.length, limits.columns)
-  const even = [columns, ...rows].map((row) => Array.from({ length: width }, (_, i) => row[i] ?? ''))
+  const paddedRows = [columns, ...rows].map((row) => Array.from({ length: width }, (_, i) => row[i] ?? ''))
   // A cell can hold a name or a shell line, so it is cut only as far as one row needs to fit.
-  const longestCell = Math.floor(limits.all / Math.max(width, 4))
-  const kept: ReturnType<typeof cell>[][] = []
-  let left = limits.all
-  for (const row of even.slice(0, limits.rows)) {
-    const cells = row.map((text) => cell(text, longestCell))
-    const length = row.reduce((sum, text) => sum + cut(text, longestCell).length, 0)
-    if (length > left && kept.length > 0) break
-    left -= length
-    kept.push(cells)
+  const maxCellLength = Math.floor(limits.characters / Math.max(width, 4))
+
+  const shownRows: ReturnType<typeof toCell>[][] = []
+  let charactersLeft = limits.characters
+  for (const row of paddedRows.slice(0, limits.rows)) {
+    const cells = row.map((text) => toCell(text, maxCellLength))
+    const length = row.reduce((sum, text) => sum + cut(text, maxCellLength).length, 0)
+    if (length > charactersLeft && shownRows.length > 0) break
+
+    charactersLeft -= length
+    shownRows.push(cells)
   }
-  const more = even.length - kept.length
-  if (more > 0) kept.push(even[0]!.map((_, i) => cell(i === 0 ? andMore(more, language) : '', longestCell)))
+
+  const hiddenRowCount = paddedRows.length - shownRows.length
+  if (hiddenRowCount > 0) {
+    const noteRow = paddedRows[0]!.map((_, column) => (column === 0 ? andMore(hiddenRowCount, language) : ''))
+    shownRows.push(noteRow.map((text) => toCell(text, maxCellLength)))
+  }
+
   // Slack cuts off what is wider than its column, unless the column wraps.
-  return { type: 'table', rows: kept, column_settings: Array.from({ length: width }, () => ({ is_wrapped: true })) }
+  return {
+    type: 'table',
+    rows: shownRows,
+    column_settings: Array.from({ length: width }, () => ({ is_wrapped: true })),
+  }
 }
 
 /** Only rich text shows times in the reader's zone. */
-function cell(text: string, most: number) {
+function toCell(text: string, maxLength: number) {
   const parts = splitMoments(text)
-  if (parts.every((part) => typeof part === 'string')) return rawText(text, most)
+  if (parts.every((part) => typeof part === 'string')) return rawText(text, maxLength)
+
   const elements = parts.map((part) => {
-    if (typeof part === 'string') return { type: 'text' as const, text: cut(part, most) }
+    if (typeof part === 'string') return { type: 'text' as const, text: cut(part, maxLength) }
     return { type: 'date' as const, timestamp: part.seconds, format: dateFormats[part.style], fallback: part.text }
   })
   return { type: 'rich_text' as const, elements: [{ type: 'rich_text_section' as const, elements }] }
 }
 
-const rawText = (text: string, most: number) => ({ type: 'raw_text' as const, text: cut(text, most) || '–' })
+const rawText = (text: string, maxLength: number) => ({ type: 'raw_text' as const, text: cut(text, maxLength) || '–' })

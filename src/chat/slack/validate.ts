@@ -10,8 +10,8 @@ import { homeView } from './home.ts'
 import { modal } from './modal.ts'
 import { render } from './render.ts'
 
-const withinMs = 5000
-const mostReasons = 3
+const requestTimeoutMs = 5000
+const maxReasons = 3
 /** With any other error Slack has not looked at the blocks. */
 const refusalCodes = ['invalid_blocks', 'invalid_message', 'invalid_view']
 
@@ -90,7 +90,7 @@ function drawSamples() {
 
 /** The calls follow each other, because Slack does not publish their rate limit. After one without a verdict, none is made. */
 export async function validateCards(access: { botToken: Secret; apiUrl?: string | undefined }): Promise<Validation[]> {
-  const options = { ...clientOptions(access.apiUrl, withinMs), logLevel: webApi.LogLevel.ERROR }
+  const options = { ...clientOptions(access.apiUrl, requestTimeoutMs), logLevel: webApi.LogLevel.ERROR }
   const client = new webApi.WebClient(access.botToken.reveal(), options)
   const validations: Validation[] = []
 
@@ -109,17 +109,17 @@ async function validate(
   try {
     const answer = await client.blocks.validate(sample)
     return answer.errors?.length
-      ? { outcome: 'refused', reason: reasonOf(answer) }
+      ? { outcome: 'refused', reason: describeRefusal(answer) }
       : { outcome: 'accepted', reason: '' }
   } catch (error) {
     const { data, message } = error as Error & { data?: webApi.BlocksValidateResponse }
-    if (data && refusalCodes.includes(data.error ?? '')) return { outcome: 'refused', reason: reasonOf(data) }
+    if (data && refusalCodes.includes(data.error ?? '')) return { outcome: 'refused', reason: describeRefusal(data) }
     return { outcome: 'unchecked', reason: data?.error ?? message }
   }
 }
 
-function reasonOf({ error = '', errors = [], response_metadata }: webApi.BlocksValidateResponse): string {
+function describeRefusal({ error = '', errors = [], response_metadata }: webApi.BlocksValidateResponse): string {
   const details = errors.map(({ pointer, message, code }) => [pointer, message ?? code].filter(Boolean).join(': '))
   const reasons = details.length > 0 ? details : (response_metadata?.messages ?? [])
-  return reasons.slice(0, mostReasons).join('; ') || error
+  return reasons.slice(0, maxReasons).join('; ') || error
 }
