@@ -5,7 +5,7 @@ import { Refused } from '../src/core/errors.ts'
 import type { Language } from '../src/core/language.ts'
 import { closestTerms, findTerm, terms } from '../src/features/course/glossary.ts'
 
-/** A question for each name of each term, so that "what is web" is left to other commands. */
+/** Lists a question for each name of each term. A wildcard would also take "what is web1", which asks about a guest. */
 function questionsAbout(language: Language, question: string): Phrase[] {
   return terms.flatMap(({ [language]: { name, also = [] } }) =>
     [name, ...also].map((word): Phrase => [`${question} ${word}`, `term:${name.replaceAll(' ', '_')}`]),
@@ -57,7 +57,7 @@ export default defineCommand({
     if (args.term === undefined) {
       return answer({
         title: say('title'),
-        // Slack and Discord cut a table of this length, so the names come first.
+        // Slack and Discord cut a table of this length, so the text above it lists all names.
         text: all.map(({ name }) => name).join(' · '),
         table: { columns: [say('term'), say('meaning')], rows: all.map(({ name, means }) => [name, means]) },
       })

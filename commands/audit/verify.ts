@@ -30,10 +30,14 @@ export default defineCommand({
     const words = services.words[asker.language]
     const verdict = await services.trail.verify(args.head === undefined ? [] : [args.head])
     const { title, lines } = tellVerdict(verdict, words)
-    const { head, faults, heads, absent = [] } = verdict
+    const { head, faults, heads: comparedHeadCount, absent = [] } = verdict
 
-    // Without an earlier head hash, a trail that was rewritten from its start would pass too.
-    const isProven = absent.length === 0 && (heads > 0 || !head)
+    // The head is the hash of the newest entry. Without an earlier one to compare, a trail that was rewritten from its start
+    // would pass too.
+    const isEmpty = !head
+    const hasAllEntries = absent.length === 0
+    const isProven = hasAllEntries && (isEmpty || comparedHeadCount > 0)
+
     const card: Answer = { title, state: isProven ? 'ok' : 'warning', text: lines.join('\n') }
     if (faults.length > 0) card.state = 'failed'
     if (head !== undefined) card.fields = [{ name: words.audit.head, value: head }]

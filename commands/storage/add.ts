@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { PlanDetails, WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { inspectLun, type Lun } from '../../src/cluster/storage/lun.ts'
 import { hasSameData, listDifferences } from '../../src/cluster/storage/storage-compare.ts'
-import { canHoldDisks, sharingOf } from '../../src/cluster/storage/storage-features.ts'
+import { canHoldDisks, sharingSupport } from '../../src/cluster/storage/storage-features.ts'
 import {
   addLine,
   dependentStorageArgs,
@@ -323,7 +323,7 @@ function warnOfLimits(
   const warnings: string[] = []
   if (lun?.holds === 'unproved') warnings.push(say('wiped'))
 
-  const isShared = sharingOf(type) === 'always' || params.shared === true
+  const isShared = sharingSupport(type) === 'always' || params.shared === true
   if (!isShared && canHoldDisks(type)) warnings.push(type === 'lvm' ? say('notShared') : say('local', { id }))
   if (!isOnAllNodes) warnings.push(say('some', { nodes: allowedNodes.map(({ name }) => name).join(', ') }))
 

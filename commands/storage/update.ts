@@ -3,7 +3,7 @@ import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { readHa, someNode } from '../../src/cluster/guests/ha-state.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { type ChangedSettings, changedSettings } from '../../src/cluster/storage/storage-compare.ts'
-import { sharingOf } from '../../src/cluster/storage/storage-features.ts'
+import { sharingSupport } from '../../src/cluster/storage/storage-features.ts'
 import { parseSettings } from '../../src/cluster/storage/storage-params.ts'
 import { describeRisk, readStorageRisks } from '../../src/cluster/storage/storage-risks.ts'
 import { refuseUsedStorage } from '../../src/cluster/storage/storage-users.ts'
@@ -110,7 +110,7 @@ export default defineCommand({
     const { shared, disabled } = args
     const wanted = { ...parseSettings(args, site.nodes, cluster), shared, disabled }
     if (Object.values(wanted).every((value) => value === undefined)) throw new Refused('nothing-given', { storage })
-    if (shared !== undefined && sharingOf(type) !== 'possible') throw new Refused('shared-by-type', { type })
+    if (shared !== undefined && sharingSupport(type) !== 'possible') throw new Refused('shared-by-type', { type })
 
     const changed = changedSettings(current, wanted)
     if (Object.keys(changed).length === 0) return answer({ title: say('same', { storage }), state: 'ok' })

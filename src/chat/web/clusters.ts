@@ -4,17 +4,17 @@ import { readQuery, requests } from './requests.ts'
 import type { Signed } from './session.ts'
 
 export interface ClusterPorts {
-  /** The clusters that this person may see in the channel. Absent where there is no real cluster. */
+  /** The clusters that this person may see in the channel. The lab and the class do not provide it: they show their simulator. */
   listClusters?(identity: string, channel: string): Promise<ClusterOverview[]>
 }
 
-const reader = requests.message.pick({ user: true, channel: true })
+const userAndChannel = requests.message.pick({ user: true, channel: true })
 
-/** The panel of a real installation has this one route, which only reads. */
+/** Serves the panel next to the chat, which shows the state of the clusters and cannot change them. */
 export function clusterRoute(app: Hono<Signed>, { listClusters }: ClusterPorts): void {
   if (!listClusters) return
   app.get('/api/clusters', async (c) => {
-    const { user, channel } = readQuery(c, reader)
+    const { user, channel } = readQuery(c, userAndChannel)
     return c.json({ clusters: await listClusters(user, channel) })
   })
 }

@@ -1,4 +1,4 @@
-/** What storages of each type can do, from the Proxmox documentation. Nothing is refused for an unknown type. */
+/** What storages of each type can do, from the Proxmox documentation. */
 
 import type { GuestRef, Version } from '../../proxmox/port.ts'
 
@@ -9,8 +9,8 @@ const typesWithoutLinkedClones: ReadonlySet<string> = new Set([...fileOnlyTypes,
 const typesWithSnapshots: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'rbd', 'zfs', 'zfspool'])
 const typesWithImageFiles: ReadonlySet<string> = new Set(['cifs', 'dir', 'glusterfs', 'nfs'])
 
-/** Whether all nodes access the same data. `possible`: if their disks are shared, which the setting `shared` says. */
-export function sharingOf(type: string): 'always' | 'possible' | 'never' {
+/** Whether all nodes access the same data. With `possible`, that depends on the storage's setting `shared`. */
+export function sharingSupport(type: string): 'always' | 'possible' | 'never' {
   if (optionallySharedTypes.has(type)) return 'possible'
   return localOnlyTypes.has(type) ? 'never' : 'always'
 }
@@ -18,8 +18,8 @@ export function sharingOf(type: string): 'always' | 'possible' | 'never' {
 /** Whether a storage of this type can hold disks of guests. */
 export const canHoldDisks = (type: string): boolean => !fileOnlyTypes.has(type)
 
-/** Whether this type has no linked clones. Those of image files are qcow2 images, which a container cannot use. */
-export const refusesLinks = (type: string, kind: GuestRef['kind']): boolean =>
+/** On a storage of image files a linked clone is a qcow2 image, which a container cannot use. */
+export const lacksLinkedClones = (type: string, kind: GuestRef['kind']): boolean =>
   typesWithoutLinkedClones.has(type) || (kind === 'lxc' && typesWithImageFiles.has(type))
 
 /** Whether disks on a storage of this type can have snapshots. `qcow2`: only disks of VMs in that format. */

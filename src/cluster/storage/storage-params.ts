@@ -1,7 +1,7 @@
 import { Refused } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
-import { sharingOf } from './storage-features.ts'
+import { sharingSupport } from './storage-features.ts'
 
 /** The types of storage that Quorum can add, their arguments in `storage add`, and the names of these in the Proxmox API. */
 
@@ -127,7 +127,7 @@ export function storageParams(
   if (nodes) params.nodes = nodes.join(',')
 
   // A volume group on a LUN is shared by default, since all nodes see the same LUN.
-  if (sharingOf(type) === 'possible') params.shared = shared ?? args.base !== undefined
+  if (sharingSupport(type) === 'possible') params.shared = shared ?? args.base !== undefined
   return params
 }
 

@@ -3,7 +3,7 @@ import { isDriversIso, type Preset } from '../../cluster/guests/create/presets.t
 import { type HaSite, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { findNodeAffinity, toAffinities } from '../../cluster/ha/affinity.ts'
 import { networkOf } from '../../cluster/nodes/network/ipv4.ts'
-import { sharingOf } from '../../cluster/storage/storage-features.ts'
+import { sharingSupport } from '../../cluster/storage/storage-features.ts'
 import { contentTypes, storageArgs } from '../../cluster/storage/storage-params.ts'
 import type { Guest, GuestConfig, StorageConfig } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
@@ -69,7 +69,7 @@ function exportStorage(section: StorageConfig): Blueprint['storage'][number] | u
 
   const storage: Blueprint['storage'][number] = { id: section.storage, ...args, content }
   if (section.nodes) storage.nodes = section.nodes
-  if (sharingOf(section.type) === 'possible') storage.shared = section.shared
+  if (sharingSupport(section.type) === 'possible') storage.shared = section.shared
   return storage
 }
 

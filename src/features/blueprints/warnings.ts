@@ -4,7 +4,7 @@ import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
 import { findStartBlockers } from '../../cluster/ha/prediction/start-blockers.ts'
 import { isInNetwork } from '../../cluster/nodes/network/ipv4.ts'
-import { sharingOf } from '../../cluster/storage/storage-features.ts'
+import { sharingSupport } from '../../cluster/storage/storage-features.ts'
 import { storageParams } from '../../cluster/storage/storage-params.ts'
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
@@ -68,7 +68,7 @@ function diskWarnings(
     const added = planned.find(({ id }) => id === name)
     if (existing || !added) return existing?.shared ?? true
     if (added.type === 'ceph') return true
-    return storageParams(added.type, added).shared === true || sharingOf(added.type) === 'always'
+    return storageParams(added.type, added).shared === true || sharingSupport(added.type) === 'always'
   }
 
   return guests

@@ -36,7 +36,7 @@ export function addCeph(sim: SimCluster): Ceph {
   return ceph
 }
 
-/** Adds a VM under HA on each node, with its disk on Ceph. */
+/** Adds a VM under HA on each of the first three nodes, with its disk on Ceph. */
 export function addCephGuests(sim: SimCluster): void {
   for (const [index, name] of ['web', 'db', 'files'].entries()) {
     const vmid = 100 + index

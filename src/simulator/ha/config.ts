@@ -25,6 +25,7 @@ export function dropFromRules(ha: HaConfig, sid: string) {
   }
 }
 
+/** Reads a boolean option such as `strict`, which the API's schema has limited to 0 and 1. */
 export const isOn = (value: unknown) => value !== undefined && value !== null && Number(value) !== 0
 
 /** `pve1:3,pve2`: node → priority (default 0). */

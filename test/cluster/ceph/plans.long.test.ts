@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest'
-import { cardSpeedOf, usableBytes } from '../../../src/cluster/ceph/setup/sizing.ts'
+import { judgeCardSpeed, usableBytes } from '../../../src/cluster/ceph/setup/sizing.ts'
 import type { SurveyedNode } from '../../../src/cluster/ceph/setup/survey.ts'
 import { fillPool, insertDisk, pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { installCeph } from '../../../src/simulator/ceph/install.ts'
@@ -38,7 +38,7 @@ test.each([
   ['MT27800 Family [ConnectX-5]', 'fast'],
   ['Virtio network device', 'unknown'],
 ])('the card %s counts as %s', (name, speed) => {
-  expect(cardSpeedOf({ cardNames: [name] } as SurveyedNode)).toBe(speed)
+  expect(judgeCardSpeed({ cardNames: [name] } as SurveyedNode)).toBe(speed)
 })
 
 describe('on a cluster', () => {

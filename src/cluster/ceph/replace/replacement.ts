@@ -16,7 +16,7 @@ import {
   readDisks,
   requireEmpty,
 } from '../setup/disks.ts'
-import { sizeOf } from '../setup/sizing.ts'
+import { osdSizeBytes } from '../setup/sizing.ts'
 import { chooseMethod, methods, readOsdFacts, requirePoolsOn } from './safety.ts'
 
 export const Replacement = z.object({
@@ -66,7 +66,7 @@ export async function planReplacement(
   if (oldDisk && oldDisk.osdIds.length > 1)
     throw new Refused('ceph-disk-has-osds', { disk: describeDisk(oldDisk), node: osd.node })
 
-  const wanted: WantedDisk = { minSizeBytes: Math.floor(sizeOf(osd) * minSizeShare) }
+  const wanted: WantedDisk = { minSizeBytes: Math.floor(osdSizeBytes(osd) * minSizeShare) }
   if (placements.some(({ isBoundToClass }) => isBoundToClass))
     wanted.deviceClass = { name: osd.deviceClass, diskKind: chooseDiskKind(osd, oldDisk) }
   const newDisk =
@@ -126,7 +126,7 @@ function findNamedDisk(disks: Disk[], osd: CephOsd, wanted: WantedDisk, name: st
 
   const values = { disk: describeDisk(disk), osd: `osd.${osd.id}` }
   if (disk.sizeBytes < wanted.minSizeBytes)
-    throw new Refused('ceph-disk-too-small', { ...values, size: formatSize(sizeOf(osd)) })
+    throw new Refused('ceph-disk-too-small', { ...values, size: formatSize(osdSizeBytes(osd)) })
   if (!suitsClass(disk, wanted))
     throw new Refused('ceph-disk-other-class', { ...values, type: disk.type, deviceClass: osd.deviceClass })
   return disk

@@ -18,7 +18,7 @@ import {
   readLayout,
 } from '../placement.ts'
 import { hasPgState, judgeRedundancy } from '../redundancy.ts'
-import { nearFullRatio, sizeOf, sum, usableBytes } from '../setup/sizing.ts'
+import { nearFullRatio, osdSizeBytes, sum, usableBytes } from '../setup/sizing.ts'
 import { areAllPgs, readStatus } from '../setup/wait.ts'
 import { lossTexts } from '../texts.ts'
 
@@ -99,15 +99,18 @@ function estimateRawBytesOn(facts: OsdFacts, { osds }: Placement): number {
   const ids = new Set(osds.map(({ id }) => id))
   const shares = facts.pools.map((pool) => {
     const poolOsds = placePool(facts, pool)?.osds ?? []
-    const sharedBytes = sum(poolOsds.filter(({ id }) => ids.has(id)).map(sizeOf))
-    return (pool.rawUsedBytes * sharedBytes) / Math.max(1, sum(poolOsds.map(sizeOf)))
+    const sharedBytes = sum(poolOsds.filter(({ id }) => ids.has(id)).map(osdSizeBytes))
+    return (pool.rawUsedBytes * sharedBytes) / Math.max(1, sum(poolOsds.map(osdSizeBytes)))
   })
   return sum(shares) / (1 - facts.status.degradedRatio)
 }
 
 function hasRoomWithout(facts: OsdFacts, placement: Placement, osdId: number): boolean {
   const { size } = placement.pool
-  const receivers = findReceivers(placement, osdId).map((osd) => ({ node: osd.failureDomain, sizeBytes: sizeOf(osd) }))
+  const receivers = findReceivers(placement, osdId).map((osd) => ({
+    node: osd.failureDomain,
+    sizeBytes: osdSizeBytes(osd),
+  }))
   return estimateRawBytesOn(facts, placement) < nearFullRatio * size * usableBytes(receivers, size)
 }
 

@@ -6,7 +6,7 @@ export const layoutArgs = { disks: arg.text().optional(), nodes: arg.text().opti
 
 type LayoutArgs = { [Name in keyof typeof layoutArgs]?: string | undefined }
 
-/** Empty entries stay, so that `disks:,` is refused and not taken for all disks. */
+/** An empty list means all disks or nodes. So empty entries stay, and the plan refuses a list that is only a comma. */
 const splitList = (text: string | undefined): string[] => text?.split(/[,;\s]+/) ?? []
 
 export const readLayoutArgs = ({ disks, nodes, network }: LayoutArgs): SetupRequest => ({

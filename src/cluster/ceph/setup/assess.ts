@@ -6,15 +6,15 @@ import type { StorageConfig } from '../../../proxmox/port.ts'
 import { type ChosenDisk, describeDisk, isSameDisk } from './disks.ts'
 import { carriesCorosync, copyCount, isOwnCephStorage } from './layout.ts'
 import {
-  cardSpeedOf,
-  memoryOf,
+  estimateMemory,
+  judgeCardSpeed,
+  listOsdNodes,
   nearFullRatio,
-  nodesOf,
+  osdSizeBytes,
   rawBytes,
   recoverableBytesWithoutDisk,
   recoverableBytesWithoutNode,
   type SizedOsd,
-  sizeOf,
   usableBytes,
 } from './sizing.ts'
 import type { Survey, SurveyedNode } from './survey.ts'
@@ -25,7 +25,7 @@ const minUsedShare = 0.9
 
 /** The OSDs that hold data now, and the new ones. */
 export const osdsAfter = ({ osds }: Survey, disks: ChosenDisk[]): SizedOsd[] => [
-  ...osds.filter(({ isIn }) => isIn).map((osd) => ({ node: osd.node, sizeBytes: sizeOf(osd) })),
+  ...osds.filter(({ isIn }) => isIn).map((osd) => ({ node: osd.node, sizeBytes: osdSizeBytes(osd) })),
   ...disks,
 ]
 
@@ -63,21 +63,21 @@ export function describeLosses(survey: Survey, osds: SizedOsd[], texts: SetupTex
 
 export function describeMemory({ nodes }: Survey, osds: SizedOsd[], texts: SetupTexts): Field {
   const lines = nodes.map((node) => {
-    const { neededBytes, spareBytes } = memoryOf(node, osds)
+    const { neededBytes, spareBytes } = estimateMemory(node, osds)
     return fill(texts.memory, { node: node.name, needed: formatSize(neededBytes), spare: formatSize(spareBytes) })
   })
   return { name: texts.fields.memory, value: lines.join('\n') }
 }
 
 export function describeNetwork({ nodes }: Survey, network: string, texts: SetupTexts): Field {
-  const speeds = nodes.map(cardSpeedOf)
+  const speeds = nodes.map(judgeCardSpeed)
   const worstSpeed = (['slow', 'unknown'] as const).find((speed) => speeds.includes(speed)) ?? 'fast'
   return { name: texts.fields.network, value: `${network}. ${texts.speeds[worstSpeed]}` }
 }
 
 /** What the hardware lacks for Ceph, as sentences. */
 export function findShortages(survey: Survey, osds: SizedOsd[], { shortages }: SetupTexts): string[] {
-  const osdNodes = nodesOf(osds)
+  const osdNodes = listOsdNodes(osds)
   if (osdNodes.length < copyCount) {
     if (survey.nodes.length < copyCount) return [fill(shortages.nodes, { count: survey.nodes.length })]
     const nodesWithoutOsd = survey.nodes.filter(({ name }) => !osdNodes.includes(name))
@@ -85,11 +85,11 @@ export function findShortages(survey: Survey, osds: SizedOsd[], { shortages }: S
   }
 
   const sentences: string[] = []
-  const slowNodes = survey.nodes.filter((node) => cardSpeedOf(node) === 'slow')
+  const slowNodes = survey.nodes.filter((node) => judgeCardSpeed(node) === 'slow')
   if (slowNodes.length > 0) sentences.push(fill(shortages.network, { nodes: joinNodeNames(slowNodes) }))
 
   const lowMemoryNodes = survey.nodes.filter((node) => {
-    const { neededBytes, spareBytes } = memoryOf(node, osds)
+    const { neededBytes, spareBytes } = estimateMemory(node, osds)
     return neededBytes > spareBytes
   })
   if (lowMemoryNodes.length > 0) sentences.push(fill(shortages.memory, { nodes: joinNodeNames(lowMemoryNodes) }))

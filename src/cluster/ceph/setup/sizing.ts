@@ -18,16 +18,16 @@ export interface SizedOsd {
 }
 
 /** An OSD that is down or out reports no size, but keeps its weight. */
-export const sizeOf = (osd: CephOsd): number =>
+export const osdSizeBytes = (osd: CephOsd): number =>
   osd.isUp && osd.isIn ? osd.totalBytes : Math.round(osd.crushWeight * TiB)
 
 export const sum = (numbers: number[]): number => numbers.reduce((total, number) => total + number, 0)
 export const rawBytes = (osds: SizedOsd[]): number => sum(osds.map(({ sizeBytes }) => sizeBytes))
-export const nodesOf = (osds: { node: string }[]): string[] => [...new Set(osds.map(({ node }) => node))]
+export const listOsdNodes = (osds: { node: string }[]): string[] => [...new Set(osds.map(({ node }) => node))]
 
 /** A node holds at most one copy, so the other nodes must have room for the rest: with three nodes, the smallest decides. */
 export function usableBytes(osds: SizedOsd[], poolSize: number = copyCount): number {
-  const nodeSizes = nodesOf(osds)
+  const nodeSizes = listOsdNodes(osds)
     .map((name) => rawBytes(osds.filter(({ node }) => node === name)))
     .sort((a, b) => b - a)
 
@@ -41,13 +41,13 @@ export function usableBytes(osds: SizedOsd[], poolSize: number = copyCount): num
 
 /** How much data can get all its copies back after the worst loss of one node. */
 export const recoverableBytesWithoutNode = (osds: SizedOsd[]): number =>
-  nearFullRatio * Math.min(...nodesOf(osds).map((lost) => usableBytes(osds.filter(({ node }) => node !== lost))))
+  nearFullRatio * Math.min(...listOsdNodes(osds).map((lost) => usableBytes(osds.filter(({ node }) => node !== lost))))
 
 export const recoverableBytesWithoutDisk = (osds: SizedOsd[]): number =>
   nearFullRatio * Math.min(...osds.map((lost) => usableBytes(osds.filter((osd) => osd !== lost))))
 
 /** Ceph needs 1 GiB for each TiB of disks, and the cache of each OSD. */
-export function memoryOf(node: SurveyedNode, osds: SizedOsd[]): { neededBytes: number; spareBytes: number } {
+export function estimateMemory(node: SurveyedNode, osds: SizedOsd[]): { neededBytes: number; spareBytes: number } {
   const nodeOsds = osds.filter((osd) => osd.node === node.name)
   return {
     neededBytes: (rawBytes(nodeOsds) / TiB) * GiB + nodeOsds.length * memoryPerOsdBytes,
@@ -59,7 +59,7 @@ const fastCard = /\b(?:10|25|40|50|100|200)[ -]?G|SFP(?:\+|28)|ConnectX|\b(?:X[X
 const slowCard = /Gigabit|\b(?:1|2\.5|5)Gb|\bI(?:2[12]\d|350)/i
 
 /** Whether a node has a card for 10 Gbit/s. The API reports no link speeds, so this goes by product names. */
-export function cardSpeedOf({ cardNames }: SurveyedNode): 'fast' | 'slow' | 'unknown' {
+export function judgeCardSpeed({ cardNames }: SurveyedNode): 'fast' | 'slow' | 'unknown' {
   if (cardNames.some((name) => fastCard.test(name))) return 'fast'
   return cardNames.length > 0 && cardNames.every((name) => slowCard.test(name)) ? 'slow' : 'unknown'
 }

@@ -16,8 +16,10 @@ interface Requirements {
 
 /**
  * Chooses the node for a new VM: the one that a person gave, else the one with the most free memory that is large enough and
- * can reach the storage and the ISO image. A drained node is chosen only if no other one fits, one in maintenance mode never.
- * Returns the image as it is named on that node.
+ * can reach the storage and the ISO image. Returns the image as it is named on that node.
+ *
+ * A node is closed if it is drained or in maintenance mode. Unless a person names it, a drained node is chosen only if no other
+ * one fits, and one in maintenance mode never.
  * @throws Refused `no-online-node`, `node-too-small`, `no-node-large-enough`, `iso-elsewhere`, `only-closed-node`, and as `findNode` and `findIso`
  */
 export async function chooseNode(
@@ -30,7 +32,7 @@ export async function chooseNode(
   let candidates: Node[]
   if (given === undefined) {
     const largeEnough = listLargeEnough(online, required, cluster)
-    candidates = openFirst(keepReachingStorage(largeEnough, resources.storages, required.storage), closed)
+    candidates = openFirst(filterByStorage(largeEnough, resources.storages, required.storage), closed)
   } else {
     const named = findNode(resources.nodes, given, cluster)
     refuseTooSmall(named, online, required, closed)
@@ -83,7 +85,7 @@ function refuseTooSmall(node: Node, online: readonly Node[], required: Requireme
 }
 
 /** If no node can reach the storage, all are returned: the later check of the storage explains the reason. */
-function keepReachingStorage(nodes: Node[], storages: StorageOnNode[], wanted: string | undefined): Node[] {
+function filterByStorage(nodes: Node[], storages: StorageOnNode[], wanted: string | undefined): Node[] {
   const usable = storages.filter(
     ({ storage, content, status }) =>
       status === 'available' &&
@@ -99,18 +101,19 @@ async function findWithIso(
   proxmox: Proxmox,
   { storages }: Resources,
   candidates: readonly Node[],
-  given: string,
+  isoName: string,
 ): Promise<{ node: Node; iso: Iso }> {
   const [best] = candidates as [Node]
   const images = await isosOn(proxmox, storages, best.name)
-  if (images.some((image) => isIsoNamed(image, given))) return { node: best, iso: findIso(images, given, best.name) }
+  if (images.some((image) => isIsoNamed(image, isoName)))
+    return { node: best, iso: findIso(images, isoName, best.name) }
 
-  const reaching = await nodesWithIso(proxmox, storages, given)
-  const node = candidates.find(({ name }) => reaching.includes(name))
-  if (node) return { node, iso: findIso(await isosOn(proxmox, storages, node.name), given, node.name) }
+  const nodesWithImage = await nodesWithIso(proxmox, storages, isoName)
+  const node = candidates.find(({ name }) => nodesWithImage.includes(name))
+  if (node) return { node, iso: findIso(await isosOn(proxmox, storages, node.name), isoName, node.name) }
 
-  // No candidate has the image. If no other node has it either, `findIso` reports that.
-  const [first] = reaching
-  if (first === undefined) return { node: best, iso: findIso(images, given, best.name) }
-  throw new Refused('iso-elsewhere', { given, node: best.name, nodes: reaching.join(', '), first })
+  // No candidate has the image. If no other node has it either, `findIso` throws the refusal that lists similar names.
+  const [first] = nodesWithImage
+  if (first === undefined) return { node: best, iso: findIso(images, isoName, best.name) }
+  throw new Refused('iso-elsewhere', { given: isoName, node: best.name, nodes: nodesWithImage.join(', '), first })
 }

@@ -6,7 +6,7 @@ import { fill } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import type { StorageOnNode } from '../../../proxmox/port.ts'
-import { refusesLinks, snapshotSupport } from '../../storage/storage-features.ts'
+import { lacksLinkedClones, snapshotSupport } from '../../storage/storage-features.ts'
 import type { Disk } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, refuseLocked } from '../guest.ts'
@@ -123,7 +123,7 @@ function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: Wa
 
   const unlinkable = parseConfig(config)
     .disks.flatMap(({ storage }) => findStorage(storages, guest.node, storage) ?? [])
-    .find(({ type }) => refusesLinks(type, guest.kind))
+    .find(({ type }) => lacksLinkedClones(type, guest.kind))
   if (wanted.full === undefined) return !guest.template || unlinkable !== undefined || wanted.storage !== undefined
 
   // A linked clone was asked for.

@@ -159,7 +159,7 @@ async function createToken(ctx: Context) {
   return {
     'full-tokenid': `${user.userid}!${tokenid}`,
     value: secret,
-    // Proxmox returns a value that was sent as text, and a default as a number.
+    // In Proxmox's reply, a value from the request is a string, and a default is a number.
     info: { privsep: privsep?.toString() ?? 1, expire: expire?.toString(), comment },
   }
 }
@@ -173,10 +173,11 @@ async function updateToken(ctx: Context) {
   await withCfsLock(ctx, USER_LOCK, 'updating token info failed: ', () => {
     token.comment = deletedNames.includes('comment') ? undefined : (ctx.optStr('comment') ?? token.comment)
     token.expire = deletedNames.includes('expire') ? 0 : (expire ?? token.expire)
+    // Deleting the option restores its default, which is on.
     token.privsep = deletedNames.includes('privsep') || (privsep ?? bit(token.privsep)) === 1
   })
 
-  // Proxmox returns as text what was sent.
+  // In Proxmox's reply, the values from the request are strings.
   const info = tokenInfo(token)
   return { ...info, expire: expire?.toString() ?? info.expire, privsep: privsep?.toString() ?? info.privsep }
 }

@@ -1,6 +1,6 @@
 /**
- * Clones a VM. The new configuration appears soon after the call, with the lock `clone`, and gets its disks one by one. Two
- * calls for the same VMID before that both get a task, and the second task fails (race.jsonl.gz).
+ * Clones a VM. The new configuration appears soon after the call, with the lock `clone`, and gets its disks one by one. Until it
+ * appears, a second call for the same new VMID gets a task too, which then fails. test/recordings/race.jsonl.gz shows that.
  */
 import { badParams, fail } from '../../fault.ts'
 import {
@@ -117,7 +117,9 @@ const sourceKeys = (guest: GuestConfig, snapname: string | undefined): ConfigKey
 /** Whether all volumes, also those of CD-ROMs, are on storages that the target has too. */
 const isSharedWith = (ctx: Context, keys: ConfigKeys, target: string) =>
   listDrives(keys).every(({ drive }) => {
-    if (!drive.file.includes(':')) return true
+    const isVolume = drive.file.includes(':')
+    if (!isVolume) return true
+
     const entry = findStorage(ctx.config, splitVolid(drive.file)[0])
     return isShared(entry) && isStorageOnNode(entry, target)
   })
