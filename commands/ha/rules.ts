@@ -52,18 +52,21 @@ export default defineCommand({
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const { ha, labels, errors, say: shared } = services.words[asker.language]
     const [site, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
+
     const affinities = toAffinities(site)
     const nodes = site.nodes.map(({ name }) => name)
     const managed = site.managed.map(({ sid }) => sid)
     const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty: site.groups !== undefined })
-    const ignored = (site.rules ?? []).filter(({ errors: wrong }) => Object.keys(wrong).length > 0)
+    const ignored = (site.rules ?? []).filter(({ errors: ruleErrors }) => Object.keys(ruleErrors).length > 0)
+
     const describeNodes = ({ nodes, strict }: Pick<NodeAffinity, 'nodes' | 'strict'>) =>
       say(strict ? 'strictly' : 'prefers', { nodes: nodesText(nodes, ' ') })
     const { nodeAffinities, resourceAffinities } = affinities
     const rules = [
-      ...nodeAffinities.map((one) => ({ ...one, effect: describeNodes(one) })),
-      ...resourceAffinities.map((one) => ({ ...one, effect: ha.labels[one.kind] })),
+      ...nodeAffinities.map((rule) => ({ ...rule, effect: describeNodes(rule) })),
+      ...resourceAffinities.map((rule) => ({ ...rule, effect: ha.labels[rule.kind] })),
     ]
+
     const names = new Map(site.guests.map((guest) => [sidOf(guest), guest.name]))
     const guestsCell = (sids: readonly string[]): Cell => {
       if (sids.length === 0) return { text: shared.none }
@@ -72,6 +75,7 @@ export default defineCommand({
         short: sids.map((sid) => (names.has(sid) ? `${names.get(sid)} (${sid})` : sid)).join(', '),
       }
     }
+
     const rows = [
       ...rules.map(({ name, effect, disabled, sids }) => [
         name,
@@ -82,12 +86,14 @@ export default defineCommand({
         .filter((draft) => !rules.some(({ name }) => name === draft.name))
         .map((draft) => [draft.name, describeNodes(draft), say('draft', { rule: draft.name })]),
     ]
+
     const warnings = [
-      ...ignored.map(({ rule, errors: wrong }) =>
-        say('ignored', { rule, raw: Object.values(wrong).flat().join('; ') }),
+      ...ignored.map(({ rule, errors: ruleErrors }) =>
+        say('ignored', { rule, raw: Object.values(ruleErrors).flat().join('; ') }),
       ),
       ...conflicts.map(({ code, values }) => fill(errors[code].says, values)),
     ]
+
     const card: Answer = {
       title: say('title', { cluster, count: rows.length }),
       state: warnings.length > 0 ? 'warning' : 'info',

@@ -11,10 +11,12 @@ export function configure(command: Command): void {
       const known = names.length > 0 ? `Known: ${names.join(', ')}.` : 'No node under hosts: has install:.'
       throw new UserError(`There is no unattended installation for ${name}. ${known}`)
     }
+
     const { installUrl, mediumCommand } = await import('../bot/install.ts')
     const { Seal } = await import('../../engine/store/seal.ts')
     const url = installUrl(config)
     if (url === undefined) throw new UserError('http.install has no address that a node can reach: add url: https://…')
+
     const { dataDir } = readEnvironment()
     console.log(mediumCommand(config, url, name, new Seal(loadKey({ dataDir }))))
   })

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
 import { refuseNewerFormat } from '../../engine/store/format.ts'
 import { connect, ready } from '../../engine/store/redis.ts'
@@ -7,19 +8,23 @@ import { UserError } from './user-error.ts'
 const answerWithinMs = 3000
 
 /**
- * For commands that do one thing and end. The caller disconnects. @throws UserError if Redis does not answer within 3 s
+ * Connects to Redis for a command that does one thing and ends. The caller disconnects.
+ * @throws UserError if Redis does not answer within 3 s
  */
 export async function openRedis() {
   const { redis: address, dataDir } = readEnvironment()
   if (!address) throw new UserError('REDIS_URL is not set: give the address of the Redis that the bot uses.')
+
   const config = loadConfig({ role: 'tool' })
   const key = loadKey({ dataDir })
   const redis = connect(address, 'request', () => {})
-  const timeout = new Promise<false>((resolve) => setTimeout(() => resolve(false), answerWithinMs).unref())
-  if ((await Promise.race([ready(redis), timeout])) === false) {
+
+  const timeout = delay(answerWithinMs, 'timed-out', { ref: false })
+  if ((await Promise.race([ready(redis), timeout])) === 'timed-out') {
     redis.disconnect()
     throw new UserError('Redis does not answer at REDIS_URL. Nothing was changed.')
   }
+
   await refuseNewerFormat(redis, config.redis.prefix)
   return { config, redis, seal: new Seal(key), key, dataDir }
 }
