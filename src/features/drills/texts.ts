@@ -2,7 +2,7 @@ import type { DrillKind } from '../../cluster/ha/prediction/impact.ts'
 import type { Same } from '../../core/language.ts'
 import type { SkipCode } from './schedules/schedule.ts'
 
-/** What cards and commands say about drills. The texts of their job are in `job-texts.ts`. */
+/** What cards and commands say about drills. The texts of their job are in `job/texts.ts`. */
 export const drillEn = {
   /** What happens to a guest that does not start elsewhere. */
   down: 'goes down with {node}',

@@ -141,7 +141,7 @@ describe('a private Redis', () => {
 })
 
 describe('the process that started it', () => {
-  const built = new URL('../../../dist/src/store/private-redis.js', import.meta.url).href
+  const built = new URL('../../../dist/src/engine/store/private-redis.js', import.meta.url).href
 
   /** A process of its own, which needs the built file: Node 20 runs no TypeScript. */
   async function parent(then: string): Promise<{ child: ChildProcess; pid: number }> {

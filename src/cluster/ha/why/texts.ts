@@ -1,6 +1,6 @@
 import type { Same } from '../../../core/language.ts'
 
-/** Why a guest is in its state, or on its node. What happens next and what to do is in `ha-outlook-en.ts`. */
+/** Why a guest is in its state, or on its node. What happens next and what to do is in `../prediction/texts.ts`. */
 export const reasonsEn = {
   'no-guest': '{sid} does not exist in this cluster.',
   'no-quorum':

@@ -1,6 +1,6 @@
 /**
  * Writes the fixtures in this folder by using built releases through their web chat:
- * `node dist/test/store/releases/record.js NAME STORY RELEASE_FOLDER [LATER_RELEASE_FOLDER]`.
+ * `node dist/test/engine/store/releases/record.js NAME STORY RELEASE_FOLDER [LATER_RELEASE_FOLDER]`.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
