@@ -46,7 +46,7 @@ export async function readSite(
   return site
 }
 
-/** What is predicted for one guest, as `ha/impact.ts` computes it. */
+/** What is predicted for one guest, as `ha/prediction/impact.ts` computes it. */
 interface Prediction {
   from: string
   to?: string
