@@ -6,7 +6,7 @@ interface StorageLocation {
   options: StorageParams
 }
 
-/** Whether two storages have the same data: a file deleted on one is gone on both. */
+/** Whether two storages have the same data: deleting a file on one deletes it on both. */
 export function hasSameData(a: StorageLocation, b: StorageLocation): boolean {
   if (a.type !== b.type) return false
 

@@ -4,7 +4,7 @@ import { approvedPart, type DrillPlan } from './predict.ts'
 /** These warnings end by themselves in the minutes after a node has come back, which is when people order the next drill. */
 const transientWarnings: readonly CheckCode[][] = [['incidents'], ['master'], ['incidents', 'master']]
 
-/** Lists this plan as it was while it still had such warnings. Whoever approved one of those need not be asked again. */
+/** Lists this plan as it was while it still had such warnings. People who approved one of those are not asked again. */
 export function listRiskierStates(plan: DrillPlan): unknown[] {
   return transientWarnings.map((codes) => {
     const checks = plan.checks.map(

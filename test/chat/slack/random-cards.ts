@@ -50,29 +50,20 @@ function message(seed: number): Message {
   const text = () => Array.from({ length: upTo(4) }, () => one(pieces)).join(one(['', ' ']))
   const many = <T>(most: number, make: () => T): T[] => Array.from({ length: upTo(most) }, make)
   const actions = (['confirm', 'cancel', 'approve', 'reject', 'retry', 'log'] as const).slice(0, upTo(6))
-  return {
-    title: text(),
-    state: one(states),
-    ...(upTo(1) ? { text: text() } : {}),
-    ...(upTo(1) ? { fields: many(50, () => ({ name: text(), value: text() })) } : {}),
-    ...(upTo(1)
-      ? {
-          table: {
-            columns: many(25, text),
-            rows: many(500, () => many(25, () => (upTo(20) ? one(pieces.slice(0, 14)) : text()))),
-          },
-        }
-      : {}),
-    ...(upTo(1) ? { progress: { step: upTo(9), of: 9, percent: upTo(300) - 100, label: text() } } : {}),
-    ...(upTo(1) ? { log: many(200, text) } : {}),
-    ...(upTo(1) ? { error: { code: 'x', says: text(), hint: text(), raw: text() } } : {}),
-    ...(upTo(3)
-      ? {}
-      : {
-          image: { alt: text(), url: one(['https://x.example/a.png', 'data:image/png;base64,AA==', 'javascript:1']) },
-        }),
-    actions: actions.map((id): Action => ({ id, label: text(), style: one(['primary', 'danger']) })),
-  }
+  const cell = () => (upTo(20) ? one(pieces.slice(0, 14)) : text())
+  const imageUrls = ['https://x.example/a.png', 'data:image/png;base64,AA==', 'javascript:1']
+  const isIncluded = () => upTo(1) === 1
+
+  const card: Message = { title: text(), state: one(states) }
+  if (isIncluded()) card.text = text()
+  if (isIncluded()) card.fields = many(50, () => ({ name: text(), value: text() }))
+  if (isIncluded()) card.table = { columns: many(25, text), rows: many(500, () => many(25, cell)) }
+  if (isIncluded()) card.progress = { step: upTo(9), of: 9, percent: upTo(300) - 100, label: text() }
+  if (isIncluded()) card.log = many(200, text)
+  if (isIncluded()) card.error = { code: 'x', says: text(), hint: text(), raw: text() }
+  if (upTo(3) === 0) card.image = { alt: text(), url: one(imageUrls) }
+  card.actions = actions.map((id): Action => ({ id, label: text(), style: one(['primary', 'danger']) }))
+  return card
 }
 
 export function expectMessagesWithinLimits(count: number): void {
@@ -99,14 +90,15 @@ export function expectFormsWithinLimits(count: number): void {
         value: `${n}${text().slice(0, 200)}`,
         label: text(),
       }))
-      return {
+      const field: FormField = {
         name: `arg${i}`,
         label: text(),
         type: one(['text', 'secret', 'number', 'boolean', 'select']),
         required: upTo(1) === 1,
-        ...(upTo(1) ? { options } : {}),
-        ...(upTo(1) ? { value: one([text(), options[0]?.value ?? 'x', 'true']) } : {}),
       }
+      if (upTo(1) === 1) field.options = options
+      if (upTo(1) === 1) field.value = one([text(), options[0]?.value ?? 'x', 'true'])
+      return field
     })
     // A boolean is asked with its two words, whatever else a list holds.
     for (const field of fields) if (field.type === 'boolean') delete field.options

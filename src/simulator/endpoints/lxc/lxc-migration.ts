@@ -80,6 +80,7 @@ export const containerMigration =
       checkLock(findGuest(place, vmid, 'lxc'))
       const migration = newMigration(place, vmid, target, task, options)
       if (migration.running && shutdownSeconds === undefined) {
+        // This is Proxmox's own message: it migrates a running container only with a restart.
         throw aborted(migration, 'lxc live migration is currently not implemented')
       }
 
