@@ -22,6 +22,7 @@ import { ownTokens } from './bot/own-tokens.ts'
 import { openDrills } from './drills.ts'
 import { explainer } from './explain-error.ts'
 import { openOncall, openPages } from './oncall.ts'
+import { openPower } from './power.ts'
 import { type Runtime, words } from './runtime.ts'
 import { createAccountSearch } from './team.ts'
 
@@ -76,6 +77,7 @@ export function dispatchServices(parts: {
     trail: runtime.audit.trail,
     drafts: new RedisDrafts(queueRedis, prefix, seal),
     drains: new RedisDrains(queueRedis, prefix, seal),
+    power: openPower(runtime),
     health: new RedisHealthStore({ redis: queueRedis, prefix, seal, now: runtime.now }),
     counters: openCounterStore({ redis: queueRedis, prefix, seal }),
     installs: openInstalls(runtime),

@@ -23,6 +23,7 @@ import type { HealthStore } from '../features/health/health-store.ts'
 import type { Incidents } from '../features/incidents/incidents.ts'
 import type { Oncall } from '../features/incidents/oncall/oncall.ts'
 import type { Pages } from '../features/incidents/oncall/pages/pages.ts'
+import type { Power } from '../features/power/power.ts'
 import type { CounterStore } from '../features/usage/counters.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 
@@ -74,6 +75,7 @@ declare module '../core/services.ts' {
     // What Quorum keeps about a cluster.
     drafts: Drafts
     drains: Drains
+    power: Power
     installs: Installs
     blueprints: Blueprints
     drills: Drills
@@ -100,6 +102,7 @@ declare module '../core/worker.ts' {
     drafts: Drafts
     drains: Drains
     drills: DrillServices
+    power: Power
     expiries: {
       /** Schedules the question in the channel of this job. */
       add(job: string, expiry: Expiry): Promise<void>

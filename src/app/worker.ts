@@ -149,6 +149,7 @@ export async function runWorker(
         drills,
         drafts: planning.services.drafts,
         drains: planning.services.drains,
+        power: planning.services.power,
         expiries: expiries.store,
       },
       words,

@@ -281,6 +281,7 @@ export const en = {
         'drill-report': 'Drill reports: `drill history`',
         expiry: 'Expiry reminders for VMs, containers and snapshots: set the dates again with `vm keep`',
         drain: 'Drained nodes: `node list`',
+        shutdown: 'The list of guests that ran before `cluster shutdown`: `vm list`',
         snooze: 'Snoozed findings: `health`',
         brief: 'Daily briefs: `brief`',
         team: 'Roles and the rotation that were set in the chat: `team list`, `oncall rotation`',

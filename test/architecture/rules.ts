@@ -25,6 +25,7 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
     'blueprints',
     'health',
     'updates',
+    'power',
     'drills',
     'recap',
     'incidents',

@@ -90,6 +90,7 @@ export async function startWorkerProcess(options: {
         drills,
         drafts: planning.services.drafts,
         drains: planning.services.drains,
+        power: planning.services.power,
         expiries: new ExpiryStore({ ...runtime, redis: queueRedis }),
       },
       words,

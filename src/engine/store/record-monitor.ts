@@ -15,6 +15,7 @@ export type RecordKind =
   | 'expiry'
   | 'ha-draft'
   | 'drain'
+  | 'shutdown'
   | 'snooze'
   | 'brief'
   | 'team'

@@ -174,6 +174,15 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   // Guests and nodes.
   expiry: record({ vmid: number, dueAt: number, next: text, order: z.object({ cluster: text, target: text }) }),
   drain: record({ guests: listOf({ sid: text, name: text }) }),
+  shutdown: record({
+    id: text,
+    phase: z.enum(['stopping', 'down', 'starting', 'started']),
+    shown: object,
+    guests: listOf({ vmid: number, startup: object }),
+    offVmids: z.array(number),
+    nodes: listOf({ name: text }),
+    cephFlags: z.array(text),
+  }),
   'ha draft': record({ name: text, nodes: listOf({ node: text }) }),
   'install window': record({ by: text, target: text, until: number, settings: object }),
 

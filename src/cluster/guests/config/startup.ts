@@ -1,0 +1,34 @@
+/** The option `startup` of a guest, such as `order=1,up=30,down=60`. */
+import { parseOptions } from './grammar.ts'
+
+export interface Startup {
+  /** Lower numbers start earlier and stop later. Guests without a number start last and stop first. */
+  order?: number
+  /** The pause after this guest has started, before the next one starts. */
+  upSeconds?: number
+  /** How long this guest may take to shut down. */
+  downSeconds?: number
+}
+
+export function parseStartup(value?: string): Startup {
+  const { order, up, down } = parseOptions(value, 'order')
+
+  const startup: Startup = {}
+  if (order !== undefined) startup.order = Number(order)
+  if (up !== undefined) startup.upSeconds = Number(up)
+  if (down !== undefined) startup.downSeconds = Number(down)
+  return startup
+}
+
+/** Puts guests with the same `order` into one group, and sorts the groups as they start. */
+export function groupByStartOrder<T extends { startup: Startup }>(guests: readonly T[]): T[][] {
+  const groupsByOrder = new Map<number, T[]>()
+  for (const guest of guests) {
+    const order = guest.startup.order ?? Number.MAX_SAFE_INTEGER
+    const group = groupsByOrder.get(order) ?? []
+    group.push(guest)
+    groupsByOrder.set(order, group)
+  }
+
+  return [...groupsByOrder].sort(([a], [b]) => a - b).map(([, group]) => group)
+}

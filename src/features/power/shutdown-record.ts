@@ -1,0 +1,72 @@
+/** What `cluster shutdown` remembers, so that `cluster start` can put the cluster back as it was. */
+import type { Startup } from '../../cluster/guests/config/startup.ts'
+import type { Language } from '../../core/language.ts'
+import type { Target } from '../../core/message.ts'
+
+/**
+ * `stopping`: a shutdown runs, or has ended before the nodes got their command. `down`: the nodes have got it. `starting`: a start
+ * runs, or has ended with work left. `started`: nothing is left to put back.
+ */
+export type ShutdownPhase = 'stopping' | 'down' | 'starting' | 'started'
+
+/** Who has ordered a shutdown or a start. */
+export type OrderedBy = 'person' | 'ups'
+
+/** A guest that ran when the shutdown began. */
+export interface RecordedGuest {
+  vmid: number
+  kind: 'qemu' | 'lxc'
+  name: string
+  node: string
+  startup: Startup
+  isHaManaged: boolean
+  /** When its shutdown began, on the clock of Proxmox. Its downtime counts from then. */
+  stoppedAtSeconds?: number
+  /** It ignored the shutdown and was stopped by force. */
+  wasForced?: boolean
+}
+
+/** A node that was online when the shutdown began. */
+export interface RecordedNode {
+  name: string
+  isCephMonitor: boolean
+  /** Stored before the command is sent. Quorum has not shut down a node that lacks it. */
+  commandedAtMs?: number
+}
+
+/** `disarmed`: with the mode `ignore`. `guests-stopped`: before 9.2, the state of the HA guests was set to `stopped`. */
+export type HaChange = 'none' | 'disarmed' | 'guests-stopped'
+
+/** A shutdown that ran to its end. */
+export interface MeasuredShutdown {
+  durationMs: number
+  guestCount: number
+  endedAtMs: number
+}
+
+/**
+ * Each change is stored here before it is made, so the record may name more than was done, and never less. A shutdown that finds a
+ * record in another phase than `started` continues it, because the guests that it lists are still owed their start.
+ */
+export interface ShutdownRecord {
+  /** The job that began this record. */
+  id: string
+  phase: ShutdownPhase
+  orderedBy: OrderedBy
+  beganAtMs: number
+  /** When the guests were read, on the clock of Proxmox. It tells each from a later guest with the same VMID. */
+  seenAtSeconds: number
+  /** The newest shutdown job and its card. */
+  shown: { job: string; card: string; target: Target; language: Language; tz: string }
+
+  guests: RecordedGuest[]
+  /** The guests that existed and did not run. Proxmox starts those with `onboot` by itself. */
+  offVmids: number[]
+  nodes: RecordedNode[]
+  haChange: HaChange
+  /** The flags that were not set before. */
+  cephFlags: string[]
+
+  /** This shutdown once it has ended, and until then the one before it. */
+  lastMeasured?: MeasuredShutdown
+}

@@ -1,0 +1,23 @@
+import { ClusterRecords } from '../../engine/store/cluster-records.ts'
+import type { Redis } from '../../engine/store/redis.ts'
+import type { Seal } from '../../engine/store/seal.ts'
+import type { ShutdownRecord } from './shutdown-record.ts'
+
+/** The newest shutdown of each cluster. It is kept in Redis, because a cluster that is off cannot be asked. */
+export class ShutdownStore extends ClusterRecords<ShutdownRecord> {
+  constructor(redis: Redis, prefix: string, seal: Seal) {
+    super({
+      redis,
+      seal,
+      keyPrefix: `${prefix}:shutdown`,
+      kind: 'shutdown',
+      purpose: 'shutdown',
+      getName: () => 'newest',
+    })
+  }
+
+  async readNewest(cluster: string): Promise<ShutdownRecord | undefined> {
+    const [newest] = await this.list(cluster)
+    return newest
+  }
+}
