@@ -43,6 +43,8 @@ export interface Order {
    * and confirmed, again because Redis has lost what came after it.
    */
   askedAt: number
+  /** The time that `at:` names, in milliseconds. Without one, its job is queued at once. */
+  dueAtMs?: number
 
   /** The channel, and the card in whose thread the line was typed. */
   target: Target
