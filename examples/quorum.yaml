@@ -28,6 +28,15 @@ clusters:
       # ca: /etc/quorum/pve-root-ca.pem     # the cluster's own authority: /etc/pve/pve-root-ca.pem of any node
     root: { password: ${PVE_ROOT_PASSWORD} }  # only `quorum worker --root` reads it, for what Proxmox refuses to tokens
     poll: 2s                                # how often the watcher looks at HA and quorum
+    # ups:                                  # read through NUT; the channel hears of battery and mains
+    #   address: 10.0.0.9:3493              # where upsd listens; the port is 3493 unless written
+    #   name: ups                           # as in ups.conf: upsc -l 10.0.0.9
+    #   shutdown:                           # without it, Quorum never shuts the cluster down by itself
+    #     runtimeLeft: 10m                  # on battery with this much left, the countdown begins
+    #     countdown: 60s                    # the time to press Abort
+    #     forceAfter: 2m                    # a guest that has not shut down by then is stopped by force
+    #     stableFor: 5m                     # the mains must be back this long before the cluster is started
+    # runsQuorumOn: { guest: 100 }          # or { node: pve1 }: only if Quorum itself runs on this cluster
 
 # Machines with Proxmox installed that are not in a cluster yet.
 hosts:

@@ -1,16 +1,24 @@
-import type { Power } from '../features/power/power.ts'
+import type { Config } from '../config.ts'
+import type { OwnPlace, Power } from '../features/power/power.ts'
 import { ShutdownStore } from '../features/power/shutdown-store.ts'
 import type { Runtime } from './runtime.ts'
 
 /** Connects `cluster shutdown` and `cluster start` to their record, to the UPS and to the configuration. */
-export function openPower({ queueRedis, prefix, seal }: Runtime): Power {
+export function openPower({ config, queueRedis, prefix, seal }: Runtime): Power {
   const shutdowns = new ShutdownStore(queueRedis, prefix, seal)
+  const findCluster = (name: string) => config.clusters.find((cluster) => cluster.name === name)
 
   return {
     readShutdown: (cluster) => shutdowns.readNewest(cluster),
     saveShutdown: (cluster, record) => shutdowns.save(cluster, record),
     readUps: async () => ({ state: 'not-configured' }),
-    findUpsRule: () => undefined,
-    findOwnPlace: () => ({ kind: 'not-stated' }),
+    findUpsRule: (cluster) => findCluster(cluster)?.ups?.shutdown,
+    findOwnPlace: (cluster) => toOwnPlace(findCluster(cluster)?.runsQuorumOn),
   }
+}
+
+function toOwnPlace(stated: Config['clusters'][number]['runsQuorumOn']): OwnPlace {
+  if (stated?.guest !== undefined) return { kind: 'guest', vmid: stated.guest }
+  if (stated?.node !== undefined) return { kind: 'node', node: stated.node }
+  return { kind: 'not-stated' }
 }

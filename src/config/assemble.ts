@@ -51,7 +51,31 @@ function normalizeCluster(cluster: Section<'clusters'>[number], role: ProcessRol
   const mayAct = findSecretUse(role, ['clusters', name, 'tokens', 'act']) !== 'never'
   // Managing access needs a token of its own, so `token` is not used for it.
   const both = { read: token, act: mayAct ? token : undefined, access: undefined }
-  return { name, endpoints, tokens: tokens ?? both, tls, root, pollMs: poll }
+  return { name, endpoints, tokens: tokens ?? both, tls, root, pollMs: poll, ...normalizePower(cluster) }
+}
+
+export interface UpsConfig {
+  address: { host: string; port: number }
+  name: string
+  /** Without it, Quorum only tells of battery and mains. */
+  shutdown?: { runtimeLeftMs: number; countdownMs: number; forceAfterMs: number; stableForMs: number } | undefined
+}
+
+interface ClusterPower {
+  ups?: UpsConfig | undefined
+  runsQuorumOn?: Section<'clusters'>[number]['runsQuorumOn']
+}
+
+function normalizePower({ ups, runsQuorumOn }: Section<'clusters'>[number]): ClusterPower {
+  if (!ups) return { runsQuorumOn }
+
+  const shutdown = ups.shutdown && {
+    runtimeLeftMs: ups.shutdown.runtimeLeft,
+    countdownMs: ups.shutdown.countdown,
+    forceAfterMs: ups.shutdown.forceAfter,
+    stableForMs: ups.shutdown.stableFor,
+  }
+  return { ups: { address: ups.address, name: ups.name, shutdown }, runsQuorumOn }
 }
 
 type Steps = { afterMs: number; notify: ('channel' | 'person' | 'pager' | 'next')[] }[]

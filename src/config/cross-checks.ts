@@ -5,6 +5,7 @@ import { hostAndPort, hostOf, isLinkLocal, isLoopback } from './address.ts'
 import type { Finding, Path } from './faults.ts'
 import type { ProcessRole } from './secret-places.ts'
 import { isMap } from './shorthands.ts'
+import { upsRuleDefaults } from './ups-kinds.ts'
 
 /** A value in the file with its place. It can be of any type, since these checks also run on a file with other errors. */
 class Place {
@@ -66,6 +67,8 @@ export function crossChecks(data: unknown, written: unknown, role: ProcessRole):
     ...checkContacts(withAllSecrets),
     ...checkOncallPolicy(file),
     ...checkPowerSources(withAllSecrets),
+    ...checkUpsRules(file),
+    ...checkOwnPlaces(file),
     ...checkProbes(file, role),
     ...checkInstallations(withAllSecrets),
   ]
@@ -210,6 +213,27 @@ function* checkPowerSources(written: Place): Iterable<Finding> {
       'has neither mac nor webhook nor redfish',
       'Add mac: … for Wake-on-LAN, redfish: … for a BMC, or webhook: … that switches it on.',
     )
+  }
+}
+
+/** The countdown and the wait for a guest both pass on battery, before any node is shut down. */
+function* checkUpsRules(file: Place): Iterable<Finding> {
+  for (const rule of file.all('clusters.*.ups.shutdown')) {
+    const readMs = (key: string, usual = '') => parseDurationMs(rule.at(key).text ?? usual) ?? Number.NaN
+    const waitMs = readMs('countdown', upsRuleDefaults.countdown) + readMs('forceAfter', upsRuleDefaults.forceAfter)
+    const endsBeforeNodes = readMs('runtimeLeft') <= waitMs
+    if (!endsBeforeNodes) continue
+
+    const says = `leaves no time for the nodes: countdown and forceAfter take ${waitMs / 1000}s together`
+    yield rule.at('runtimeLeft').finding(says, 'Write a longer runtimeLeft, or a shorter countdown or forceAfter.')
+  }
+}
+
+function* checkOwnPlaces(file: Place): Iterable<Finding> {
+  for (const place of file.all('clusters.*.runsQuorumOn')) {
+    if (isMap(place.value) && place.at('guest').isGiven === place.at('node').isGiven) {
+      yield place.finding('needs either guest or node', 'Write { guest: 100 } or { node: pve1 }.')
+    }
   }
 }
 

@@ -36,6 +36,7 @@ import {
 import { handoff, identity, language, name, quietHours, somebody, target, timeZone } from './people-kinds.ts'
 import { ntfyTopicUrl, pushoverKey, pushoverUrl } from './push-kinds.ts'
 import { findSecretUse, type ProcessRole } from './secret-places.ts'
+import { ups } from './ups-kinds.ts'
 
 const clusterName = matching(
   /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/,
@@ -78,6 +79,8 @@ const steps = list(
 
 /** A severity for each kind of event, instead of its own. */
 const eventSeverities = Object.fromEntries(eventKinds.map((kind) => [kind, oneOf(...severities).optional()]))
+
+const ownPlace = map({ guest: wholeNumber(100, 999_999_999).optional(), node: nodeName.optional() })
 
 const token = map({ id: tokenId, secret: tokenSecret })
 
@@ -164,6 +167,8 @@ export function fileSchema(role: ProcessRole, folder: string) {
     tls: tls.optional(),
     root: map({ password: secretFor(secret, 'clusters', '*', 'root', 'password') }).optional(),
     poll: duration('250ms', '5m').prefault('2s'),
+    ups: ups.optional(),
+    runsQuorumOn: ownPlace.optional(),
   })
   const example = '[{ name: main, endpoints: […], token: { id: …, secret: … } }]'
   // The lab brings clusters of its own.
