@@ -14,6 +14,11 @@ export interface ExpectedChange {
   storages?: readonly string[]
   /** The problem is what the job is for, and outlives it: a node that was shut down stays off. */
   remains?: true
+  /**
+   * The job shuts the whole cluster down or starts it, and takes over the problems of the one that did so before. What is
+   * expected with `stays-down` outlasts the job, however it ends, until the cluster is started or has come back by hand.
+   */
+  wholeCluster?: 'stays-down' | 'comes-up'
 }
 
 /** For how long a job expects its events. */
