@@ -1,4 +1,5 @@
 import type { Config } from '../config.ts'
+import { readNutUps } from '../features/power/nut/client.ts'
 import type { OwnPlace, Power } from '../features/power/power.ts'
 import { ShutdownStore } from '../features/power/shutdown-store.ts'
 import type { Runtime } from './runtime.ts'
@@ -11,7 +12,10 @@ export function openPower({ config, queueRedis, prefix, seal }: Runtime): Power 
   return {
     readShutdown: (cluster) => shutdowns.readNewest(cluster),
     saveShutdown: (cluster, record) => shutdowns.save(cluster, record),
-    readUps: async () => ({ state: 'not-configured' }),
+    async readUps(cluster) {
+      const ups = findCluster(cluster)?.ups
+      return ups ? readNutUps(ups) : { state: 'not-configured' }
+    },
     findUpsRule: (cluster) => findCluster(cluster)?.ups?.shutdown,
     findOwnPlace: (cluster) => toOwnPlace(findCluster(cluster)?.runsQuorumOn),
   }

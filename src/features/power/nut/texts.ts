@@ -1,0 +1,124 @@
+/** The one wording of what a UPS reports, for every card that tells of it. */
+import { type Bilingual, fill, type Language } from '../../../core/language.ts'
+import { formatDuration } from '../../../core/time.ts'
+import type { UpsFault, UpsStatus } from '../power.ts'
+
+const en = {
+  sources: {
+    mains: 'The UPS is on mains power.',
+    battery: 'The UPS is on battery.',
+    calibration: 'The UPS is testing its battery on purpose.',
+  },
+  forcedShutdown: 'NUT has announced a forced shutdown (FSD): the UPS may cut the power at any moment.',
+  battery: {
+    both: 'The battery is at {percent} % and lasts about {runtime}.',
+    runtime: 'The battery lasts about {runtime}.',
+    charge: 'The battery is at {percent} %; the UPS does not say how long it lasts.',
+    neither: 'The UPS does not say how long its battery lasts.',
+    low: 'The UPS reports it as low.',
+  },
+  faults: {
+    unreachable: {
+      says: 'The NUT server of the UPS does not answer.',
+      hint: 'Check that upsd runs, and that LISTEN in its upsd.conf has the address that quorum.yaml names.',
+    },
+    stale: {
+      says: 'NUT has no fresh data from the UPS.',
+      hint: 'Check the cable between the UPS and the NUT server.',
+    },
+    'no-driver': {
+      says: "NUT's driver for the UPS does not run.",
+      hint: 'Check the cable of the UPS, and start the driver on the NUT server.',
+    },
+    'unknown-ups': {
+      says: 'The NUT server has no UPS with the name that quorum.yaml gives.',
+      hint: 'Set ups.name to the name that stands in brackets in its ups.conf.',
+    },
+    denied: {
+      says: 'The NUT server does not let Quorum read the UPS.',
+      hint: "Allow the address of Quorum's machine on the NUT server.",
+    },
+    'switched-off': {
+      says: 'The UPS reports that its output is off.',
+      hint: 'Switch it on, and check that it is the UPS that feeds this cluster.',
+    },
+    unreadable: {
+      says: 'The reply of the UPS does not tell whether it is on mains power or on battery.',
+      hint: 'Check that ups.address is a NUT server, and look at ups.status with upsc.',
+    },
+  },
+}
+
+const texts: Bilingual<typeof en> = {
+  en,
+  es: {
+    sources: {
+      mains: 'El UPS recibe energía de la red eléctrica.',
+      battery: 'El UPS funciona con batería.',
+      calibration: 'El UPS está probando su batería a propósito.',
+    },
+    forcedShutdown: 'NUT anunció un apagado forzado (FSD): el UPS puede cortar la energía en cualquier momento.',
+    battery: {
+      both: 'La batería está al {percent} % y dura cerca de {runtime}.',
+      runtime: 'La batería dura cerca de {runtime}.',
+      charge: 'La batería está al {percent} %; el UPS no dice cuánto dura.',
+      neither: 'El UPS no dice cuánto dura su batería.',
+      low: 'El UPS avisa que está baja.',
+    },
+    faults: {
+      unreachable: {
+        says: 'El servidor NUT del UPS no responde.',
+        hint: 'Revisa que upsd esté en marcha y que LISTEN en su upsd.conf tenga la dirección que indica quorum.yaml.',
+      },
+      stale: {
+        says: 'NUT no tiene datos recientes del UPS.',
+        hint: 'Revisa el cable entre el UPS y el servidor NUT.',
+      },
+      'no-driver': {
+        says: 'El controlador de NUT para el UPS no está en marcha.',
+        hint: 'Revisa el cable del UPS e inicia el controlador en el servidor NUT.',
+      },
+      'unknown-ups': {
+        says: 'El servidor NUT no tiene un UPS con el nombre que indica quorum.yaml.',
+        hint: 'Escribe en ups.name el nombre que está entre corchetes en su ups.conf.',
+      },
+      denied: {
+        says: 'El servidor NUT no permite que Quorum lea el UPS.',
+        hint: 'Permite la dirección de la máquina de Quorum en el servidor NUT.',
+      },
+      'switched-off': {
+        says: 'El UPS informa que su salida está apagada.',
+        hint: 'Enciéndelo y revisa que sea el UPS que alimenta este clúster.',
+      },
+      unreadable: {
+        says: 'La respuesta del UPS no dice si funciona con la red eléctrica o con batería.',
+        hint: 'Revisa que ups.address sea un servidor NUT y mira ups.status con upsc.',
+      },
+    },
+  },
+}
+
+/** `The UPS is on battery.` */
+export function describeUpsSource({ source, isForcedShutdown }: UpsStatus, language: Language): string {
+  return isForcedShutdown ? texts[language].forcedShutdown : texts[language].sources[source]
+}
+
+/** `The battery is at 80 % and lasts about 12 min.` */
+export function describeBattery(status: UpsStatus, language: Language): string {
+  const { battery } = texts[language]
+  const runtime = formatDuration(status.runtimeSeconds ?? 0)
+  const measures = fill(battery[nameMeasures(status)], { percent: status.chargePercent, runtime })
+
+  // A forced shutdown only counts as a low battery; the UPS has not said so.
+  const isReportedLow = status.isBatteryLow && !status.isForcedShutdown
+  return isReportedLow ? `${measures} ${battery.low}` : measures
+}
+
+function nameMeasures({ chargePercent, runtimeSeconds }: UpsStatus): 'both' | 'runtime' | 'charge' | 'neither' {
+  if (runtimeSeconds === undefined) return chargePercent === undefined ? 'neither' : 'charge'
+  return chargePercent === undefined ? 'runtime' : 'both'
+}
+
+/** Why there is no reading, and what to check. */
+export const describeUpsFault = (fault: UpsFault, language: Language): { says: string; hint: string } =>
+  texts[language].faults[fault]

@@ -1,0 +1,72 @@
+/** A UPS that feeds all nodes: its mains, and a battery that drains and charges. */
+import type { SimCluster } from '../model.ts'
+import { cutPower } from '../power.ts'
+import { isUpsEmpty, type SimUps } from './model.ts'
+
+/** The share of the full load that the UPS itself and the switch draw when all nodes are off. */
+const IDLE_LOAD = 0.1
+
+function findUps({ ups }: SimCluster): SimUps {
+  if (!ups) throw new RangeError('This simulated cluster has no UPS.')
+  return ups
+}
+
+function measureLoad({ nodes }: SimCluster): number {
+  const poweredCount = nodes.filter((node) => node.power !== 'off').length
+  return Math.max(IDLE_LOAD, poweredCount / nodes.length)
+}
+
+/** Brings the charge up to the present. An empty battery takes the power from every node that is still on. */
+function updateCharge(sim: SimCluster): SimUps {
+  const ups = findUps(sim)
+  const now = sim.clock.now()
+  const slowdown = ups.pace === 'real' ? Math.max(1, sim.clock.speed) : 1
+  const elapsedSeconds = (now - ups.updatedAt) / slowdown
+  const changePerSecond = ups.mains === 'on' ? 1 / ups.rechargeSeconds : -measureLoad(sim) / ups.fullRuntimeSeconds
+
+  ups.charge = Math.min(1, Math.max(0, ups.charge + elapsedSeconds * changePerSecond))
+  ups.updatedAt = now
+
+  if (isUpsEmpty(ups)) for (const node of sim.nodes) cutPower(sim, node)
+  return ups
+}
+
+/** Begins with the mains on and a full battery. A reset of the cluster calls it again, since that cancels all timers. */
+export function runUps(sim: SimCluster): void {
+  Object.assign(findUps(sim), { mains: 'on', replies: 'fresh', charge: 1, updatedAt: sim.clock.now() })
+
+  const tick = (): void => {
+    updateCharge(sim)
+    sim.clock.after(1, tick)
+  }
+  tick()
+}
+
+export interface UpsChange {
+  mains?: SimUps['mains'] | undefined
+  replies?: SimUps['replies'] | undefined
+  /** Sets the charge so that the battery lasts this long with the nodes that are on now. */
+  runtimeSeconds?: number | undefined
+}
+
+export function changeUps(sim: SimCluster, { mains, replies, runtimeSeconds }: UpsChange): void {
+  const ups = updateCharge(sim)
+  ups.mains = mains ?? ups.mains
+  ups.replies = replies ?? ups.replies
+  if (runtimeSeconds !== undefined) ups.charge = (runtimeSeconds * measureLoad(sim)) / ups.fullRuntimeSeconds
+
+  updateCharge(sim)
+}
+
+export interface UpsMeasures {
+  mains: SimUps['mains']
+  replies: SimUps['replies']
+  chargePercent: number
+  runtimeSeconds: number
+}
+
+export function measureUps(sim: SimCluster): UpsMeasures {
+  const { mains, replies, charge, fullRuntimeSeconds } = updateCharge(sim)
+  const runtimeSeconds = Math.round((charge * fullRuntimeSeconds) / measureLoad(sim))
+  return { mains, replies, chargePercent: Math.round(charge * 100), runtimeSeconds }
+}

@@ -1,0 +1,79 @@
+/** Gives a simulated cluster a UPS, and answers for it on loopback as NUT's upsd does. Only `LIST VAR` is simulated. */
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { createInterface } from 'node:readline'
+import type { SimCluster } from '../model.ts'
+import { changeUps, measureUps, runUps, type UpsChange } from './battery.ts'
+import { isUpsEmpty, type SimUps, type UpsSettings } from './model.ts'
+
+export interface RunningUps {
+  address: { host: string; port: number }
+  name: string
+  change(change: UpsChange): void
+  close(): Promise<void>
+}
+
+const NAME = 'ups'
+const HOST = '127.0.0.1'
+
+const USUAL_SETTINGS: UpsSettings = {
+  fullRuntimeSeconds: 1800,
+  lowRuntimeSeconds: 120,
+  rechargeSeconds: 600,
+  pace: 'simulated',
+}
+
+export async function startUps(sim: SimCluster, settings: Partial<UpsSettings> = {}): Promise<RunningUps> {
+  const ups: SimUps = { ...USUAL_SETTINGS, ...settings, mains: 'on', replies: 'fresh', charge: 1, updatedAt: 0 }
+  sim.ups = ups
+  runUps(sim)
+
+  const sockets = new Set<Socket>()
+  const server = createServer((socket) => {
+    sockets.add(socket)
+    socket.on('close', () => sockets.delete(socket))
+
+    const lines = createInterface({ input: socket })
+    lines.on('error', () => socket.destroy())
+    lines.on('line', (line) => {
+      if (ups.replies !== 'silent') socket.write(`${answer(sim, ups, line).join('\n')}\n`)
+    })
+  })
+  await once(server.listen(0, HOST), 'listening')
+
+  return {
+    address: { host: HOST, port: (server.address() as AddressInfo).port },
+    name: NAME,
+    change: (change) => changeUps(sim, change),
+    async close() {
+      for (const socket of sockets) socket.destroy()
+      await new Promise((resolve) => server.close(resolve))
+    },
+  }
+}
+
+function answer(sim: SimCluster, ups: SimUps, line: string): string[] {
+  const [command, subject, name] = line.trim().split(/\s+/)
+  if (command?.toUpperCase() !== 'LIST') return ['ERR UNKNOWN-COMMAND']
+  if (subject?.toUpperCase() !== 'VAR' || name === undefined) return ['ERR INVALID-ARGUMENT']
+  if (name.toLowerCase() !== NAME) return ['ERR UNKNOWN-UPS']
+  if (ups.replies === 'stale') return ['ERR DATA-STALE']
+
+  const { chargePercent, runtimeSeconds } = measureUps(sim)
+  return [
+    `BEGIN LIST VAR ${name}`,
+    `VAR ${name} battery.charge "${chargePercent}"`,
+    `VAR ${name} battery.runtime "${runtimeSeconds}"`,
+    `VAR ${name} ups.status "${listStatusWords(ups, runtimeSeconds).join(' ')}"`,
+    `END LIST VAR ${name}`,
+  ]
+}
+
+function listStatusWords(ups: SimUps, runtimeSeconds: number): string[] {
+  if (isUpsEmpty(ups)) return ['OB', 'LB', 'OFF']
+
+  const words = ups.mains === 'on' ? ['OL'] : ['OB', 'DISCHRG']
+  if (ups.mains === 'on' && ups.charge < 1) words.push('CHRG')
+  if (runtimeSeconds <= ups.lowRuntimeSeconds) words.push('LB')
+  return words
+}
