@@ -21,6 +21,7 @@ import { pasteLine } from './paste.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from './power.ts'
 import { SCENARIOS } from './scenarios.ts'
 import type { RunningSim } from './sim.ts'
+import { upsRoutes } from './ups/routes.ts'
 
 const NodeChange = z
   .strictObject({ power: z.enum(['on', 'off']).optional(), network: z.enum(['cut', 'up']).optional() })
@@ -130,6 +131,7 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
 
   app.route('/', cephRoutes(cluster))
   app.route('/', faultRoutes(cluster))
+  app.route('/', upsRoutes(cluster))
   return app
 }
 

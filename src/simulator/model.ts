@@ -23,6 +23,7 @@ import type { Random } from './random.ts'
 import type { Intercept } from './router.ts'
 import type { SchemaVersion } from './schema/load.ts'
 import type { TaskRecord } from './tasks.ts'
+import type { SimUps } from './ups/model.ts'
 
 /** The address on each link that the cluster has. */
 export type Rings = Partial<Record<`ring${0 | 1 | 2 | 3 | 4 | 5 | 6 | 7}`, string>>
@@ -207,6 +208,8 @@ export interface SimCluster {
   listeners: Set<(event: SimEvent) => void>
   /** Absent if the HA daemons do not run. */
   ha?: HaStack
+  /** Absent unless `startUps` has given the cluster one. */
+  ups?: SimUps
   /** Lets tests delay, refuse or lose calls. */
   intercept?: Intercept
 }

@@ -23,6 +23,7 @@ import { loadSchema, type SchemaVersion } from './schema/load.ts'
 import { type NodeServer, startNodeServer } from './server.ts'
 import { awaitStatisticsAfterBoot } from './stats.ts'
 import { killTasks } from './tasks.ts'
+import { runUps } from './ups/battery.ts'
 
 export interface SimOptions {
   /** @default 9.2 */
@@ -203,5 +204,6 @@ async function reset(
   loadScenario(cluster, setup, await issueIdentities(setup), secrets)
   keepServersUpdated(cluster, servers)
   notifyOfFencing(cluster)
+  if (cluster.ups) runUps(cluster)
   await Promise.all(servers.map((server) => server.update()))
 }

@@ -7,12 +7,14 @@ export interface UpsStatus {
   source: 'mains' | 'battery' | 'calibration'
   /** The UPS or the primary of NUT says that the battery is about to end. */
   isBatteryLow: boolean
+  /** NUT has announced that the UPS will cut its output (FSD). That counts as a low battery, whatever the mains do. */
+  isForcedShutdown?: boolean
   chargePercent?: number
   runtimeSeconds?: number
 }
 
 /** Why a UPS gave no status. None of these means that the power has failed. */
-export type UpsFault = 'unreachable' | 'stale' | 'no-driver' | 'unknown-ups' | 'denied' | 'unreadable'
+export type UpsFault = 'unreachable' | 'stale' | 'no-driver' | 'unknown-ups' | 'denied' | 'switched-off' | 'unreadable'
 
 export type UpsReading =
   | { state: 'not-configured' }
