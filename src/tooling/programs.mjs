@@ -34,6 +34,12 @@ const programs = {
     otherwise: 'buildah, with which a test builds the container image',
     packages: { 'apt-get': ['buildah'], dnf: ['buildah'], apk: ['buildah'], pacman: ['buildah'] },
   },
+  // Debian's package comes with MODE=none, so installing it starts no server and no driver.
+  nut: {
+    names: ['dummy-ups'],
+    otherwise: "NUT's upsd and dummy-ups, against which reading a UPS is tested",
+    packages: { 'apt-get': ['nut-server'], dnf: ['nut'], apk: ['nut'], pacman: ['nut'], brew: ['nut'] },
+  },
 }
 
 const managers = {
@@ -44,12 +50,20 @@ const managers = {
   brew: { install: 'install -q', asRoot: false },
 }
 
-const alsoLookIn = ['/usr/bin', '/usr/sbin', '/usr/local/bin', '/opt/homebrew/bin']
+const nutFolders = ['/lib/nut', '/usr/lib/nut', '/usr/libexec/nut']
+const alsoLookIn = ['/usr/bin', '/usr/sbin', '/usr/local/bin', '/opt/homebrew/bin', '/opt/homebrew/sbin', ...nutFolders]
 
 /** The path of the first of these programs that is installed. */
 export function findProgram(names, path = process.env.PATH ?? '') {
   const folders = [...path.split(delimiter).filter(Boolean), ...alsoLookIn]
   return names.flatMap((name) => folders.map((folder) => join(folder, name))).find(isExecutable)
+}
+
+/** NUT's own folders come first, because the upsd on Debian's PATH is a script that obeys the settings of the machine. */
+export function findNutProgram(name) {
+  const program = findProgram([name], [...nutFolders, process.env.PATH ?? ''].join(delimiter))
+  if (!program) throw new Fault(`This machine lacks ${programs.nut.otherwise}: "npm run test:long" installs them.`)
+  return program
 }
 
 function isExecutable(path) {

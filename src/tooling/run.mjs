@@ -18,14 +18,18 @@ const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vites
 const commands = {
   lab: { needs: ['redis'], run: ['dist/src/cli.js', 'lab'] },
   test: { needs: ['redis'], run: [...vitest, '--project', '!long'] },
-  'test:long': { needs: ['redis', 'chromium'], optional: ['buildah', 'ntfy'], run: [...vitest, '--project', 'long'] },
+  'test:long': {
+    needs: ['redis', 'chromium'],
+    optional: ['buildah', 'ntfy', 'nut'],
+    run: [...vitest, '--project', 'long'],
+  },
   bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
   proof: { needs: ['redis'], run: ['dist/test/proof/run.js'] },
   build: { needs: [], run: undefined },
 }
 
 /** For `npm test -- FILE` with a file of `test:long`. */
-const testAnyFile = { needs: ['redis', 'chromium'], optional: ['ntfy'], run: vitest }
+const testAnyFile = { needs: ['redis', 'chromium'], optional: ['ntfy', 'nut'], run: vitest }
 
 async function main([name = '', ...args]) {
   checkPlatform()
