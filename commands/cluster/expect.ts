@@ -12,6 +12,7 @@ export default defineCommand({
   aliases: { es: ['votos'] },
   role: 'admin',
   risk: 'endangers',
+  needsPerson: true,
   needs: [reads.cluster, reads.nodes],
   workers: [clusterExpect],
   args: z.object({}),

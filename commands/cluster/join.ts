@@ -43,6 +43,7 @@ export default defineCommand({
   aliases: { es: ['unir'] },
   role: 'admin',
   risk: 'endangers',
+  needsPerson: true,
   needs: [reads.cluster, reads.nodes],
   workers: [clusterJoin, clusterJoinAddress],
   args: argsSchema,

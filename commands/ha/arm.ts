@@ -11,6 +11,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'changes',
   needs: [reads.cluster, reads.nodes],
+  workers: [haArm],
   args: z.object({}),
   text: {
     en: {

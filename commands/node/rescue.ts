@@ -33,6 +33,7 @@ export default defineCommand({
   aliases: { es: ['rescatar'] },
   role: 'admin',
   risk: 'endangers',
+  needsPerson: true,
   needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
   workers: [nodeRescue],
   args: z.object({ node: arg.node(), target: arg.node().optional(), guests: arg.text().optional() }),

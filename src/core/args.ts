@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { parseBoolean } from './parsing/values/boolean.ts'
 import { parseChoice } from './parsing/values/choice.ts'
 import { parseDurationMs } from './parsing/values/duration.ts'
+import { parseLaterTime } from './parsing/values/later-time.ts'
 import { parseSize } from './parsing/values/size.ts'
 
 /**
@@ -35,6 +36,7 @@ export type ArgKind =
   | 'newSize'
   | 'address'
   | 'ip'
+  | 'time'
 
 interface ArgMeta {
   kind: ArgKind
@@ -267,6 +269,8 @@ export const arg = {
       { kind: 'address' },
     ),
   ip: matching('ip', (value) => z.regexes.ipv4.test(value)),
+  /** A time to come, such as `sat 22:00`. It stays text, since its moment depends on who asks and when. */
+  time: matching('time', (value) => parseLaterTime(value) !== undefined),
   lifetime,
   seconds,
   newSize,

@@ -15,6 +15,7 @@ export default defineWorker({
     tries: z.boolean(),
   }),
   needs: [{ path: '/access/realm', privileges: ['Realm.Allocate', 'Sys.Audit'], token: 'access' }],
+  needsPerson: ({ params }) => params.bind_dn !== undefined,
   locks: () => ['access'],
   text: {
     en: {

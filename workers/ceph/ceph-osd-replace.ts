@@ -27,6 +27,8 @@ export default defineWorker({
     { path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] },
   ],
   needsRoot: ({ hasRoot }) => hasRoot,
+  needsPerson: ({ hasRoot, customBucket, newDisk }) =>
+    !hasRoot || customBucket !== undefined || newDisk === 'to-be-inserted',
   locks: () => ['ceph'],
   unstoppable: true,
   text: {

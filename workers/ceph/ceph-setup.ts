@@ -43,6 +43,7 @@ export default defineWorker({
     { path: '/storage', privileges: ['Datastore.Allocate', 'Datastore.Audit'] },
   ],
   needsRoot: ({ hasRoot }) => hasRoot,
+  needsPerson: ({ hasRoot }) => !hasRoot,
   locks: () => ['ceph', 'cluster'],
   unstoppable: true,
   text: {

@@ -29,6 +29,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
     terminalNeed,
   ],
   needsRoot: ({ usesRoot }) => usesRoot,
+  needsPerson: ({ usesRoot }) => !usesRoot,
   unstoppable: true,
   locks: ({ nodes }) => ['ceph', 'cluster', 'ha', ...nodes.flatMap((node) => [`node:${node}`, `apt:${node}`])],
   sharesLocksWith: listWorkersForAbsentNode,

@@ -26,6 +26,7 @@ export default defineWorker({
     node: z.string(),
   }),
   needs: [reads.storages, reads.cluster, { path: '/storage', privileges: ['Datastore.Allocate'] }],
+  needsPerson: ({ secret }) => secret !== undefined,
   locks: () => ['storage'],
   text: {
     en: {

@@ -1,6 +1,7 @@
 import type { Requested } from '../message.ts'
 import type { Order } from '../orders/order.ts'
 import { unwrapLine } from '../parsing/pasted.ts'
+import { writeDueMoment } from '../parsing/values/due-moment.ts'
 import { redact } from '../redact.ts'
 
 const maxLineLength = 300
@@ -15,8 +16,14 @@ export function describeRequest({ requester, requesterName, line, formLine }: Or
 }
 
 /** The line that orders the same as a form with these values. */
-export function formatFormLine({ path, values }: Pick<Order, 'path' | 'values'>): string {
+export function formatFormLine({
+  path,
+  values,
+  dueAtMs,
+  tz,
+}: Pick<Order, 'path' | 'values' | 'dueAtMs' | 'tz'>): string {
   const pairs = Object.entries(values).map(([name, value]) => `${name}:${quoteValue(value)}`)
+  if (dueAtMs !== undefined) pairs.push(`at:${quoteValue(writeDueMoment(dueAtMs, tz))}`)
   return [path, ...pairs].join(' ')
 }
 

@@ -4,6 +4,7 @@ import { Refused } from '../errors.ts'
 import type { DispatchServices, TypedLine } from '../events.ts'
 import { type Language, type Locale, spoken } from '../language.ts'
 import type { Target } from '../message.ts'
+import { readDueAtMs } from '../parsing/due-order.ts'
 import { assignArguments, type Token, tokenize } from '../parsing/parse.ts'
 import { unwrapLine } from '../parsing/pasted.ts'
 import { refuseLongLine } from '../parsing/tokenize.ts'
@@ -23,7 +24,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
 
   const { entry, rest } = readLine(text, services.catalogue)
   const { command, path } = entry
-  const { values, explain, cluster: namedCluster } = assignArguments(rest, command)
+  const { values, explain, at, cluster: namedCluster } = assignArguments(rest, command)
 
   const chosenCluster = await chooseCluster(namedCluster, typed, services)
   const scope: Pick<Order, 'cluster' | 'everything'> = { cluster: chosenCluster ?? '' }
@@ -57,6 +58,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
     ...locale,
   }
   if (thread !== undefined) order.thread = thread
+  if (at !== undefined) order.dueAtMs = readDueAtMs(at, order, services)
   return order
 }
 

@@ -4,6 +4,7 @@ import { arg, describeArg } from '../args.ts'
 import type { Command } from '../command.ts'
 import { Refused } from '../errors.ts'
 import { readSpanishKey, readSpanishValue, spellKey } from '../spanish/spanish-arguments.ts'
+import { atArgument, isNameWithValue, readsAt, takesAt } from './at-argument.ts'
 import { closestMatches } from './closest-matches.ts'
 import { withoutPunctuation } from './pasted.ts'
 import type { Token } from './tokenize.ts'
@@ -18,6 +19,8 @@ export interface GivenArguments {
   /** Argument → text as typed. */
   values: Record<string, string>
   cluster?: string
+  /** The time for which the job is ordered. A command's own argument `at` is among its `values`. */
+  at?: string
   explain: boolean
 }
 
@@ -43,6 +46,7 @@ const volumePattern = /^[^:]+:(?:iso|vztmpl|backup|import|snippets|\d+)\//
 
 /** One line's arguments while they are read. A fault is noted and reading goes on, so that all faults are found. */
 export class Assignment {
+  readonly #command: Command
   readonly #schemas: ReadonlyMap<string, z.ZodType>
   readonly #positionals: readonly string[]
   /** The last positional argument, if it is text or a command, takes all remaining words, as in `help vm create`. */
@@ -54,7 +58,11 @@ export class Assignment {
   readonly #unread: Token[]
 
   constructor(command: Command, tokens: readonly Token[]) {
-    this.#schemas = new Map(Object.entries({ ...command.args.shape, ...commonArguments }))
+    const schemas = new Map<string, z.ZodType>(Object.entries({ ...command.args.shape, ...commonArguments }))
+    if (readsAt(command)) schemas.set(atArgument.name, atArgument.schema)
+
+    this.#command = command
+    this.#schemas = schemas
     this.#positionals = command.positionals ?? []
     this.#unread = [...tokens]
 
@@ -77,6 +85,10 @@ export class Assignment {
     const { cluster, explain = 'false', ...values } = this.#values
     const given: GivenArguments = { values, explain: parseBoolean(explain) !== false }
     if (cluster !== undefined) given.cluster = cluster
+    if (values.at !== undefined && readsAt(this.#command)) {
+      given.at = values.at
+      delete values.at
+    }
     return { given, faults: this.#faults, uses: this.#uses }
   }
 
@@ -122,7 +134,7 @@ export class Assignment {
   }
 
   #skipUnknownOption(key: string, inlineValue: string | undefined): void {
-    const fault = unknownArgument(key, [...this.#schemas.keys()])
+    const fault = unknownArgument(key, this.#listOfferedKeys())
     this.#faults.push(fault)
 
     const { near } = fault.values
@@ -137,7 +149,7 @@ export class Assignment {
   /** Reads `key:value`, `key=value` or `key: value`. */
   #tryReadPair(token: Token): 'read' | 'no-pair' {
     const pair = token.quoted ? undefined : pairPattern.exec(token.text)
-    if (!pair) return 'no-pair'
+    if (!pair || this.#onlyLooksLikeAt(token)) return 'no-pair'
 
     const key = this.#keyOf(pair[1]!, token)
     const endsAtSeparator = pair[2] === '' && !token.endsQuoted
@@ -153,7 +165,7 @@ export class Assignment {
     }
 
     if (!this.#isNamed(token) && this.#hasFreePositional()) return 'no-pair'
-    this.#faults.push(unknownArgument(key, [...this.#schemas.keys()]))
+    this.#faults.push(unknownArgument(key, this.#listOfferedKeys()))
     return 'read'
   }
 
@@ -194,7 +206,7 @@ export class Assignment {
 
   /** Whether a token names an argument. `memry:4G` does, with a typing error; `vm:100`, `node1:2` and `https://…` are values. */
   #isNamed(token: Token): boolean {
-    if (token.quoted) return false
+    if (token.quoted || this.#onlyLooksLikeAt(token)) return false
     const key = this.#keyOf(pairPattern.exec(token.text)?.[1] ?? '', token)
     if (isOption(token) || this.#schemas.has(key)) return true
 
@@ -204,6 +216,18 @@ export class Assignment {
     if (!isLongEnough || isRankedNode || isUrl) return false
 
     return closestMatches(key, this.#schemas.keys(), 1).length > 0
+  }
+
+  /** A storage or a node may be called `at` or `hora`. */
+  #onlyLooksLikeAt(token: Token): boolean {
+    const key = readSpanishKey(pairPattern.exec(token.text)?.[1] ?? '', this.#schemas.keys())
+    return key === atArgument.name && readsAt(this.#command) && isNameWithValue(token.text, this.#command)
+  }
+
+  /** A command that reads `at:` only to refuse it does not offer it. */
+  #listOfferedKeys(): string[] {
+    const isRefused = readsAt(this.#command) && !takesAt(this.#command)
+    return [...this.#schemas.keys()].filter((key) => key !== atArgument.name || !isRefused)
   }
 
   /** The unread tokens before the next named argument. */

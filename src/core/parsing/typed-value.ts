@@ -11,6 +11,8 @@ const listNames = ['accept', 'content', 'guests', 'may', 'nodes', 'order', 'port
 const kindsWithUnit: readonly ArgKind[] = ['size', 'disk', 'newSize', 'lifetime', 'choice', 'integer']
 /** `1 h 30 min` has three words after its first. */
 const maxUnitWords = 3
+/** `el 3 de enero de 2027 a las 6 de la tarde` has eleven. */
+const maxTimeWords = 11
 
 export interface Argument {
   name: string
@@ -31,7 +33,10 @@ export const isFreeText = (name: string): boolean => freeTextNames.includes(name
  */
 export function readValue(argument: Argument, first: Token, following: readonly Token[]): ReadValue {
   if (listNames.includes(argument.name)) return readList(argument, first, following)
-  if (kindsWithUnit.includes(describeArg(argument.schema).kind)) return readQuantity(argument, first, following)
+
+  const { kind } = describeArg(argument.schema)
+  if (kind === 'time') return readTime(argument, first, following)
+  if (kindsWithUnit.includes(kind)) return readQuantity(argument, first, following)
   return { value: cleanValue(argument, first), extraCount: 0 }
 }
 
@@ -44,21 +49,31 @@ function readList(argument: Argument, first: Token, following: readonly Token[])
 }
 
 function readQuantity(argument: Argument, first: Token, following: readonly Token[]): ReadValue {
-  const withWords = (extraCount: number): ReadValue => {
-    const words = [first, ...following.slice(0, extraCount)]
-    return { value: cleanValue(argument, join(words, ' ')), extraCount }
-  }
-  const isValid = ({ value }: ReadValue): boolean => argument.schema.safeParse(value).success
-
-  // The longest valid reading wins, so that `1 h 30 min` is not cut after `1 h`.
-  for (let extraCount = Math.min(maxUnitWords, following.length); extraCount >= 0; extraCount--) {
-    const reading = withWords(extraCount)
-    if (isValid(reading)) return reading
-  }
+  const valid = findLongestValid(argument, first, following.slice(0, maxUnitWords))
 
   // A wrong number keeps its unit, so that the refusal is about `2,048 MB` and not about an extra word `MB`.
-  return withWords(isUnit(following[0]?.text ?? '') ? 1 : 0)
+  return valid ?? joinWords(argument, first, following.slice(0, isUnit(following[0]?.text ?? '') ? 1 : 0))
 }
+
+/** A wrong time keeps the words after it, so that the refusal is about `next week` and not about an extra word `week`. */
+function readTime(argument: Argument, first: Token, following: readonly Token[]): ReadValue {
+  const more = first.endsQuoted ? [] : following.slice(0, maxTimeWords)
+  return findLongestValid(argument, first, more) ?? joinWords(argument, first, more)
+}
+
+/** The longest valid reading wins, so that `1 h 30 min` is not cut after `1 h`. */
+function findLongestValid(argument: Argument, first: Token, following: readonly Token[]): ReadValue | undefined {
+  for (let extraCount = following.length; extraCount >= 0; extraCount--) {
+    const reading = joinWords(argument, first, following.slice(0, extraCount))
+    if (argument.schema.safeParse(reading.value).success) return reading
+  }
+  return undefined
+}
+
+const joinWords = (argument: Argument, first: Token, extra: readonly Token[]): ReadValue => ({
+  value: cleanValue(argument, join([first, ...extra], ' ')),
+  extraCount: extra.length,
+})
 
 function isUnit(word: string): boolean {
   const quantity = `1 ${withoutPunctuation(word)}`

@@ -1,10 +1,11 @@
 /** Reads the beginning of a period as people type it. */
 import { plain } from '../../core/cards/plain.ts'
 import type { Locale } from '../../core/language.ts'
+import { dateInYear, splitDate } from '../../core/parsing/values/dates.ts'
 import { parseDurationMs } from '../../core/parsing/values/duration.ts'
 import { findPeriodWord, type PeriodWord } from '../../core/parsing/values/period-words.ts'
 import { normalizeTimes, weekdays } from '../../core/parsing/values/times.ts'
-import { fromWallClock, toWallClock } from '../incidents/oncall/wall-clock.ts'
+import { fromWallClock, toWallClock } from '../../core/parsing/values/wall-clock.ts'
 
 /** A period is no longer than the time for which Redis keeps the audit trail. */
 export const maxDays = 30
@@ -16,7 +17,6 @@ const dayMs = 24 * hourMs
 const eveningMs = 18 * hourMs
 
 const daysAgoByWord: Partial<Record<PeriodWord, number>> = { today: 0, yesterday: 1, 'day-before-yesterday': 2 }
-const months = 'jan|ene feb mar apr|abr may jun jul aug|ago se[pt] oct nov dec|dic'.split(' ')
 
 const openingWords = /^(?:(?:since|from|past|last|the|on|desde|hace|el|las?|los|ultim[oa]s?) )+/
 
@@ -70,45 +70,15 @@ function parseLocalTime(text: string, nowMs: number, locale: Locale): number | u
   return dateMs === undefined ? undefined : dateMs + (timeMs ?? 0)
 }
 
-interface TypedDate {
-  year?: string | undefined
-  /** January is 1. */
-  month: number
-  day: number
-}
-
 /** A date without a year that lies this little ahead is meant as the future, and not as the year before. */
 const nearFutureMs = 180 * dayMs
 
 function parseDate(text: string, todayMs: number, locale: Locale): number | undefined {
-  const date = splitDate(text, locale)
+  const date = splitDate(text, locale.language)
   if (!date) return undefined
 
   const thisYear = new Date(todayMs).getUTCFullYear()
-  const inYear = (year: number): number => Date.UTC(year, date.month - 1, date.day)
-  const isOfLastYear = date.year === undefined && inYear(thisYear) > todayMs + nearFutureMs
-  const dateMs = inYear(isOfLastYear ? thisYear - 1 : Number(date.year ?? thisYear))
-
-  const exists = new Date(dateMs).getUTCMonth() + 1 === date.month
-  return exists ? dateMs : undefined
-}
-
-function splitDate(text: string, { language }: Locale): TypedDate | undefined {
-  const iso = /^(\d{4})-(\d\d?)-(\d\d?)$/.exec(text)
-  if (iso) return { year: iso[1], month: Number(iso[2]), day: Number(iso[3]) }
-
-  const slashed = /^(\d\d?)\/(\d\d?)(?:\/(\d{4}))?$/.exec(text)
-  if (slashed) {
-    const [first, second, year] = [Number(slashed[1]), Number(slashed[2]), slashed[3]]
-    if (second > 12) return { year, month: first, day: second }
-
-    // In English, 3/4 is in March for some and in April for others.
-    const isDayFirst = language === 'es' || first > 12 || first === second
-    return isDayFirst ? { year, month: second, day: first } : undefined
-  }
-
-  const dayFirst = text.replace(/^([a-z]+) (\d\d?)\b,?/, '$2 $1')
-  const [, day, monthName = '', year] = /^(\d\d?) ?(?:de )?([a-z]{3,10})(?: (?:de )?(\d{4}))?$/.exec(dayFirst) ?? []
-  const month = months.findIndex((names) => new RegExp(`^(?:${names})`).test(monthName)) + 1
-  return month === 0 ? undefined : { year, month, day: Number(day) }
+  const inThisYearMs = Date.UTC(thisYear, date.month - 1, date.day)
+  const isOfLastYear = date.year === undefined && inThisYearMs > todayMs + nearFutureMs
+  return dateInYear(date, isOfLastYear ? thisYear - 1 : Number(date.year ?? thisYear))
 }
