@@ -188,6 +188,8 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandW
   needs?: readonly Need[]
   /** Its plan is made from a file that only the bot's machine may have, so a worker does not make it again. */
   isPlannedOnce?: true
+  /** It takes no `at:`, because each of its jobs needs a person. Where only some do, their worker says so: `needsPerson`. */
+  needsPerson?: true
   /** Typed without arguments in the thread of an incident, it gets that incident as its argument `incident`. */
   takesIncidentOfThread?: true
   /** The workers that run its jobs. They are needed here only where no example can show them. */

@@ -187,6 +187,8 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
   needs?: readonly Need[]
   /** For a worker of which only some jobs need root@pam: whether this one does. */
   needsRoot?(payload: z.output<S>): boolean
+  /** Whether this job waits for a person, such as for a password or a pasted line. It cannot be ordered with `at:`. */
+  needsPerson?(payload: z.output<S>): boolean
   /** A cancel does not stop its Proxmox tasks, because an interrupted one would do more harm than a finished one. */
   unstoppable?: true
   /** The jobs that one of these is made of, in their order; each keeps its own rules: who may run it, what may be stopped. */

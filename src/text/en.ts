@@ -8,6 +8,7 @@ import { haEn, haErrorsEn } from '../cluster/ha/texts.ts'
 import { clusterErrorsEn } from '../cluster/nodes/membership/texts.ts'
 import { hostsEn } from '../cluster/nodes/texts.ts'
 import { storageEn, storageErrorsEn } from '../cluster/storage/texts.ts'
+import { atErrorsEn } from '../core/parsing/at-texts.ts'
 import { blueprintEn, blueprintErrorsEn } from '../features/blueprints/texts.ts'
 import { lessonErrorsEn } from '../features/course/texts.ts'
 import { drillEn } from '../features/drills/texts.ts'
@@ -143,6 +144,7 @@ export const en = {
     tags: 'a list of words without accents, separated by commas',
     snapshot: 'a snapshot name: 2 to 40 letters, digits and hyphens, a letter first, without accents',
     lifetime: 'a duration such as 30min, 12h, 7d or 2w',
+    time: 'a time such as 02:00, sat 22:00 or in 2h',
     newSize: 'a size such as 64G, or an increase such as +10G',
     address: 'dhcp, or an IPv4 address with its prefix such as 192.168.1.50/24',
     ip: 'an IPv4 address such as 192.168.1.1',
@@ -343,6 +345,7 @@ export const en = {
     ...cephRefusalsEn,
     ...accessErrorsEn,
     ...lessonErrorsEn,
+    ...atErrorsEn,
     ...errorsEn,
     'ambiguous-id': { says: 'Several IDs match "{given}". Use one of them: {ids}', hint: '{list}' },
   },

@@ -9,6 +9,7 @@ import { clusterErrorsEs } from '../cluster/nodes/membership/texts.ts'
 import { hostsEs } from '../cluster/nodes/texts.ts'
 import { storageErrorsEs, storageEs } from '../cluster/storage/texts.ts'
 import type { Same } from '../core/language.ts'
+import { atErrorsEs } from '../core/parsing/at-texts.ts'
 import { blueprintErrorsEs, blueprintEs } from '../features/blueprints/texts.ts'
 import { lessonErrorsEs } from '../features/course/texts.ts'
 import { drillEs } from '../features/drills/texts.ts'
@@ -140,6 +141,7 @@ export const es: Same<typeof en> = {
     tags: 'una lista de palabras sin tildes, separadas por comas',
     snapshot: 'un nombre de snapshot: de 2 a 40 letras, dígitos y guiones, con una letra al inicio y sin tildes',
     lifetime: 'una duración como 30min, 12h, 7d o 2w',
+    time: 'una hora como 02:00, sáb 22:00 o en 2h',
     newSize: 'un tamaño como 64G, o un aumento como +10G',
     address: 'dhcp, o una dirección IPv4 con su prefijo como 192.168.1.50/24',
     ip: 'una dirección IPv4 como 192.168.1.1',
@@ -339,6 +341,7 @@ export const es: Same<typeof en> = {
     ...cephRefusalsEs,
     ...accessErrorsEs,
     ...lessonErrorsEs,
+    ...atErrorsEs,
     ...errorsEs,
     'ambiguous-id': { says: 'Varios ID coinciden con «{given}». Usa uno de ellos: {ids}', hint: '{list}' },
   },

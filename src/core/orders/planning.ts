@@ -7,6 +7,7 @@ import type { DispatchServices } from '../events.ts'
 import { withCurrentGuests } from '../guests/current-guests.ts'
 import { retryWithCurrentNames } from '../guests/renamed-guests.ts'
 import { fill } from '../language.ts'
+import { refuseUnlessItCanWait } from '../parsing/due-order.ts'
 import { convertArguments } from '../parsing/parse.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import type { Order } from './order.ts'
@@ -52,6 +53,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   })
 
   if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
+  await refuseUnlessItCanWait(order, plan, services)
   return plan
 }
 

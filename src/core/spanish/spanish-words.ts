@@ -18,7 +18,7 @@ export const spanishKeys = wordsOf({
   agent: 'agente',
   all: 'todos todo todas',
   anyway: 'igualmente',
-  at: 'hora',
+  at: 'hora a-las cuándo',
   attribute: 'atributo',
   aware: 'con-vlan',
   backup: 'respaldo',
