@@ -17,6 +17,7 @@ export const eventKinds = [
   'guest.no-target',
   'guest.frozen',
   'guest.stuck',
+  'guest.not-started',
   'guest.restarted',
   'guest.unmanaged',
   'guest.died',

@@ -44,7 +44,15 @@ export interface Expectation {
   afterFailureMs?: number | undefined
   /** The job ended well, or has sent a command that is carried out without it. */
   succeeded?: true
+  /** Only for the whole cluster: when its job has ended, or will have at the latest. */
+  jobEndsAt?: number
+  /** Only after a start of the whole cluster: the guests that it has left off were reported. */
+  areGuestsChecked?: true
 }
+
+/** What a job does with the whole cluster. Other jobs have no such course. */
+export const findCourse = ({ changes }: Pick<Expectation, 'changes'>): ExpectedChange['wholeCluster'] =>
+  changes.find(({ wholeCluster }) => wholeCluster)?.wholeCluster
 
 /** The node itself, its LRM and storages, and the votes and copies on Ceph that are lost with it. */
 export const nodeKinds: readonly EventKind[] = [

@@ -136,7 +136,8 @@ export class HomeReader {
       const error = known ?? new Refused('internal', { incident: services.report(thrown, { view: 'home' }) })
       const title = fill(say('clusterUnreadable', [order.language]), { name: order.cluster })
       const context = { title, command: order.path, line: order.line }
-      return { message: refusalMessage(services.words[order.language], undefined, error, context), readAt }
+      const outageWords = await services.explainOutage(error, order)
+      return { message: refusalMessage(services.words[order.language], outageWords, error, context), readAt }
     }
   }
 

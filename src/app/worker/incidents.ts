@@ -4,36 +4,42 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import { listManualPowerNodes, openDevices } from '../../features/drills/devices.ts'
 import { eventCard } from '../../features/incidents/cards/incident-card.ts'
 import { createReader } from '../../features/incidents/cards/incident-lines.ts'
+import type { ReadCluster } from '../../features/incidents/cluster-observer.ts'
 import { diagnoseFaults } from '../../features/incidents/faults/diagnose.ts'
 import { IncidentUpdater } from '../../features/incidents/incident-updater.ts'
 import { readCluster } from '../../features/incidents/read-cluster.ts'
 import { VerdictPoster } from '../../features/incidents/verdicts/verdict-poster.ts'
+import { OutageFollower } from '../../features/power/outage-follower.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { openIncidents } from '../incidents.ts'
 import { countLoopError } from '../loop-health.ts'
 import { openOncall } from '../oncall.ts'
+import { openPower } from '../power.ts'
 import { type Runtime, words } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'
 
-/** Starts the loop that updates the incidents of each cluster. Every worker process runs these loops. */
+/** Starts the loops that update the incidents of each cluster. Every worker process runs these loops. */
 export function startIncidentUpdaters(
   runtime: Runtime,
   clusters: { get(name: string): Proxmox },
   lab: boolean,
   labControl?: string,
-): IncidentUpdater[] {
+): { stop(): Promise<void> }[] {
   const { store, posts } = openIncidents(runtime, lab)
   const { config, seal, outbox, log, expectations, access } = runtime
   const oncall = openOncall(runtime)
   const makeId = (value: unknown) => seal.name(value)
   const devices = openDevices(config.power, labControl)
   const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
+  const power = openPower(runtime)
 
-  return config.clusters.map(({ name: cluster, pollMs }) =>
-    new IncidentUpdater({
+  return config.clusters.flatMap(({ name: cluster, pollMs }) => {
+    const events = openEventLog(runtime, cluster)
+    const read: ReadCluster = (options) => readCluster(clusters.get(cluster), options)
+    const updater = new IncidentUpdater({
       cluster,
       store,
-      events: openEventLog(runtime, cluster),
+      events,
       pollMs,
       severities: config.oncall.severity,
       outbox,
@@ -46,7 +52,7 @@ export function startIncidentUpdaters(
       },
       windows: () => oncall.windows(),
       audit: runtime.audit.log.append,
-      readCluster: (options) => readCluster(clusters.get(cluster), options),
+      readCluster: read,
       diagnose: (faults, signal) => diagnoseFaults(clusters.get(cluster), faults, signal),
       startBlockers: new StartBlockerCache(clusters.get(cluster)),
       power: {
@@ -63,8 +69,20 @@ export function startIncidentUpdaters(
           void countLoopError({ redis: runtime.queueRedis, prefix: runtime.prefix, cluster, pollMs }, 'incidents')
         },
       },
-    }).start(),
-  )
+    })
+
+    const follower = new OutageFollower({
+      cluster,
+      power,
+      expectations,
+      events,
+      readCluster: read,
+      report: (unstarted) => updater.report(unstarted),
+      now: Date.now,
+      onError: (error) => log.warn({ cluster, error: error.message }, 'the end of a shutdown could not be checked'),
+    })
+    return [updater.start(), follower.start()]
+  })
 }
 
 /** Starts the loop that tells why a node went down, for each cluster. Every worker process runs these loops too. */

@@ -1,4 +1,4 @@
-import type { Expectation, ExpectedChange } from '../../core/expected.ts'
+import { type Expectation, type ExpectedChange, findCourse } from '../../core/expected.ts'
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'
 import { SealedHash } from '../store/sealed-hash.ts'
@@ -8,7 +8,30 @@ const settlesWithinMs = 60_000
 /** For so long, a node that was shut down by a job counts as off on purpose. */
 const rememberMs = 30 * 24 * 3600_000
 
+/** The shutdowns and starts of a cluster share one record, so that each replaces the one before in a single write. */
+const wholeClusterField = 'whole-cluster'
+/** A cluster may stay off for a whole summer. JSON has no infinity. */
+const never = Number.MAX_SAFE_INTEGER
+
 type NewExpectation = Omit<Expectation, 'from' | 'until' | 'overBy'>
+
+const fieldOf = (expectation: Expectation): string => (findCourse(expectation) ? wholeClusterField : expectation.job)
+
+/** A shutdown of a cluster that is still coming up goes on expecting what the start did. */
+function takeOver(before: Expectation | undefined, next: Expectation): Expectation {
+  const inherited = before && before.until > next.from ? before : undefined
+  const running = { ...next, from: inherited?.from ?? next.from, jobEndsAt: next.until }
+  if (findCourse(next) === 'comes-up') return running
+
+  const kinds = new Set([...next.changes, ...(inherited?.changes ?? [])].flatMap((change) => change.kinds))
+  return { ...running, changes: [{ kinds: [...kinds], wholeCluster: 'stays-down' }], until: never, overBy: never }
+}
+
+/** A start that fails may have repaired much, which the watcher has not seen yet, so it gets the same time as a success. */
+function endWholeCluster(expectation: Expectation, now: number): Expectation {
+  if (findCourse(expectation) === 'stays-down') return { ...expectation, jobEndsAt: now }
+  return { ...expectation, jobEndsAt: now, until: now, overBy: now + settlesWithinMs }
+}
 
 /** The watcher sees a migration some seconds after its end, when the job may have gone on to its next part. */
 function findMigrations(expectation: Expectation | undefined): ExpectedChange[] {
@@ -35,7 +58,7 @@ export class Expectations {
     return new SealedHash({ redis, seal, key, cluster, kind: 'expectation', purpose: 'expected' })
   }
 
-  #save = (expectation: Expectation) => this.#hash(expectation.cluster).set(expectation.job, expectation)
+  #save = (expectation: Expectation) => this.#hash(expectation.cluster).set(fieldOf(expectation), expectation)
 
   /** Replaces what the same job expected before, except migrations. Ends by itself after `forMs`, in case the job never does. */
   begin(about: NewExpectation, forMs: number): Promise<void> {
@@ -47,6 +70,12 @@ export class Expectations {
 
   async #begin(about: NewExpectation, forMs: number): Promise<void> {
     const now = this.#options.now()
+    if (findCourse(about)) {
+      const next = { ...about, from: now, until: now + forMs, overBy: now + forMs }
+      await this.#hash(about.cluster).update(wholeClusterField, (before) => takeOver(before, next))
+      return
+    }
+
     // After a crash, or in the next part of a job, what was caused before still belongs to the job.
     const before = (await this.list(about.cluster)).find(({ job }) => job === about.job)
     const changes = [...about.changes, ...findMigrations(before)]
@@ -58,6 +87,7 @@ export class Expectations {
     const expectation = (await this.list(cluster)).find((candidate) => candidate.job === job)
     const now = this.#options.now()
     if (!expectation || expectation.until <= now) return
+    if (findCourse(expectation)) return this.amendWholeCluster(expectation, endWholeCluster(expectation, now))
 
     if (!succeeded && expectation.afterFailureMs !== undefined) {
       // Proxmox carries out the job's command all the same, so a node that was shut down stays off on purpose.
@@ -70,11 +100,24 @@ export class Expectations {
     await this.#save(succeeded ? { ...ended, succeeded } : ended)
   }
 
+  /** What the newest shutdown or start of the whole cluster expects. */
+  findWholeCluster(cluster: string): Promise<Expectation | undefined> {
+    return this.#hash(cluster).get(wholeClusterField)
+  }
+
+  /** Stores `amended`, unless a job has begun or ended since `read` was read. */
+  async amendWholeCluster(read: Expectation, amended: Expectation): Promise<void> {
+    await this.#hash(read.cluster).update(wholeClusterField, (current) => {
+      const isUnchanged = current?.job === read.job && current.jobEndsAt === read.jobEndsAt
+      return isUnchanged ? amended : current
+    })
+  }
+
   async list(cluster: string): Promise<Expectation[]> {
     const hash = this.#hash(cluster)
     const all = await hash.values()
-    const outdatedJobs = all.filter(({ overBy }) => overBy < this.#options.now() - rememberMs).map(({ job }) => job)
-    await hash.delete(...outdatedJobs)
-    return all.filter(({ job }) => !outdatedJobs.includes(job))
+    const outdated = all.filter(({ overBy }) => overBy < this.#options.now() - rememberMs)
+    await hash.delete(...outdated.map(fieldOf))
+    return all.filter((expectation) => !outdated.includes(expectation))
   }
 }

@@ -1,4 +1,5 @@
 import type { DispatchServices } from '../../core/events.ts'
+import { isPowerJob, isUnfinished } from '../power/planned-outage.ts'
 import { announceFindings, type Channel } from './announce.ts'
 import { afterEachWait } from './gate.ts'
 import { listFindings, type Report } from './report.ts'
@@ -48,12 +49,13 @@ async function hasUnpostedFinding({ health }: DispatchServices, cluster: string,
   return listFindings(report).some(({ id }) => !(id in lastSeenAtMsById))
 }
 
-/** Versions differ and reboots are pending during such work. What is left of that is posted afterwards. */
-async function isBeingMaintained({ oncall, jobs }: DispatchServices, cluster: string): Promise<boolean> {
+/** During such work versions differ, reboots are pending, or HA and Ceph are held. What is left of that is posted afterwards. */
+async function isBeingMaintained({ oncall, jobs, power }: DispatchServices, cluster: string): Promise<boolean> {
   const nowMs = oncall.now()
   const windows = await oncall.windows()
   if (windows.some((window) => window.cluster === cluster && window.from <= nowMs && nowMs < window.until)) return true
+  if (isUnfinished(await power.readShutdown(cluster))) return true
 
   const liveJobs = await jobs.list({ cluster, live: true, most: 1000 })
-  return liveJobs.some(({ worker }) => worker === 'node-update')
+  return liveJobs.some((job) => job.worker === 'node-update' || isPowerJob(job))
 }

@@ -4,6 +4,7 @@ import type { DispatchServices } from '../../core/events.ts'
 import { fill } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { holds } from '../../core/roles.ts'
+import { describePlannedOutage } from '../power/planned-outage.ts'
 import { describeCount, healthCard, type Summary, summarize } from './cards.ts'
 import type { Brief } from './health-store.ts'
 import { checkNow } from './run-checks.ts'
@@ -16,10 +17,10 @@ export async function postBrief(services: DispatchServices, brief: Brief, runId:
   const { cluster, target, language } = brief
   if (!(await mayBePosted(services, brief))) return
 
-  const content = await readBrief(services, brief).catch((error): Content => {
+  const content = await readBrief(services, brief).catch((error): Promise<Content> => {
     const isKnownError = Boolean(services.explain(error))
     if (!isKnownError) services.report(error, { cluster })
-    return describeUnreadCluster(brief)
+    return describeUnreadCluster(services, brief)
   })
 
   const key = `h-${services.hash(runId)}`
@@ -33,8 +34,13 @@ async function mayBePosted({ access }: DispatchServices, { cluster, target, read
   return holds(role, 'viewer')
 }
 
-function describeUnreadCluster({ cluster, language }: Brief): Content {
+async function describeUnreadCluster({ power }: DispatchServices, brief: Brief): Promise<Content> {
+  const { cluster, language } = brief
   const words = texts[language]
+
+  const outage = await describePlannedOutage(power, cluster, brief)
+  if (outage) return { message: { title: outage.title, state: 'info', text: `${outage.says} ${outage.hint}` } }
+
   const title = fill(words.titleOfBrief, { cluster, count: words.unreadCluster })
   return { message: { title, state: 'stale', text: words.unreadNext } }
 }

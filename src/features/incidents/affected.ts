@@ -33,7 +33,7 @@ export interface ObservedGuest {
   replacedAt?: number | undefined
 }
 
-const mostAffected = 200
+export const mostAffected = 200
 /** HA states of a guest that was stopped on request. */
 const stoppedOnRequest = new Set(['stopped', 'request_stop', 'stopping', 'disabled'])
 
@@ -82,6 +82,7 @@ const statesAfter: Partial<Record<EventKind, { state: Affected['state']; haState
   'guest.error': { state: 'down', haState: 'error' },
   'guest.no-target': { state: 'down', haState: 'recovery' },
   'guest.frozen': { state: 'down', haState: 'freeze' },
+  'guest.not-started': { state: 'down' },
   'guest.error-cleared': { state: 'off' },
   'guest.running': { state: 'running', haState: 'started' },
   'guest.moved': { state: 'running', haState: 'started' },

@@ -40,6 +40,7 @@ export const effects: Readonly<Record<EventKind, Effect>> = {
   // HA freezes guests when their node reboots, so the loss of the node that follows belongs to the same incident.
   'guest.frozen': { severity: 'warning', subject: 'node {node}', begins: 'guest {guest}' },
   'guest.stuck': { severity: 'warning', subject: 'guests on {node}', begins: 'guest {guest}' },
+  'guest.not-started': { severity: 'critical', subject: 'guests on {node}', begins: 'guest {guest}' },
   'guest.restarted': { severity: 'warning', subject: 'guest {guest}' },
   'guest.unmanaged': { severity: 'info', subject: 'guest {guest}', ends: ['guest {guest}'] },
   'guest.died': { severity: 'warning', subject: 'died {guest}', begins: 'died {guest}', ends: ['frozen {guest}'] },

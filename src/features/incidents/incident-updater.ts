@@ -2,7 +2,7 @@ import type { StartBlockerCache } from '../../cluster/ha/prediction/start-blocke
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
-import type { Expectation } from '../../core/expected.ts'
+import { type Expectation, findCourse } from '../../core/expected.ts'
 import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
 import type { EventLog } from '../watch/event-log.ts'
@@ -137,6 +137,16 @@ export class IncidentUpdater {
     }
   }
 
+  /** Applies events that the watcher cannot see, after all that it has seen. One that was applied before changes nothing. */
+  async report(events: readonly ClusterEvent[]): Promise<void> {
+    await this.processEvents()
+    for (;;) {
+      const { before, after } = await this.#apply(events)
+      if ((await this.#commit(before, after)) === 'stored') return
+      await pause(retryAfterConflictMs, this.#stop.signal)
+    }
+  }
+
   async #apply(events: readonly ClusterEvent[]): Promise<{ before: Incident[]; after: Incident[] }> {
     const { store, severities, makeId, windows, startBlockers, power } = this.#options
     const reading = await this.#observer.readFor(events, await this.#readRecent())
@@ -218,7 +228,10 @@ export class IncidentUpdater {
     })
     if (logged.length === 0 && unexpected.length === 0) return undefined
 
-    for (const { of, event } of expected) await showExpected(of, event)
+    // The card of a job on the whole cluster tells all of it, and dozens of events would only bury that.
+    for (const { of, event } of expected) {
+      if (!findCourse(of)) await showExpected(of, event)
+    }
     return { unexpected, from: position, to: logged.at(-1)?.cursor ?? position.cursor, pending }
   }
 

@@ -1,7 +1,7 @@
 /** A job that shuts a node down or moves a guest says beforehand which events it will cause, so that they open no incident. */
 import type { Impact } from '../../cluster/ha/prediction/impact.ts'
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
-import { clusterKinds, type Expectation, type ExpectedChange, nodeKinds } from '../../core/expected.ts'
+import { clusterKinds, type Expectation, type ExpectedChange, findCourse, nodeKinds } from '../../core/expected.ts'
 import { endedBy, problemOf } from './effects.ts'
 import type { Problem } from './incidents.ts'
 
@@ -9,6 +9,8 @@ import type { Problem } from './incidents.ts'
 export interface PendingProblem {
   job: string
   event: ClusterEvent
+  /** It belongs to the newest shutdown or start of the whole cluster, whichever job that is by now. */
+  isOfWholeCluster?: true
 }
 
 interface Known {
@@ -41,7 +43,7 @@ export function separateExpected(
 
   const expected: SeparatedEvents['expected'] = []
   const unexpected: ClusterEvent[] = []
-  let pending = [...pendingBefore]
+  let pending = handOver(pendingBefore, expectations.find(findCourse))
 
   for (const event of events) {
     const isEnded = endedBy(event)
@@ -56,7 +58,7 @@ export function separateExpected(
     pending = pending.filter((problem) => !ended.includes(problem))
     if (expectation) {
       expected.push({ of: expectation, event })
-      if (isProblem(event)) pending.push({ job: expectation.job, event })
+      pending.push(...listPending(event, expectation))
     }
     if (!expectation || problems.some(isEnded)) unexpected.push(markDuringJob(event, expectations))
   }
@@ -69,10 +71,31 @@ export function separateExpected(
   }
 }
 
+function handOver(pending: readonly PendingProblem[], wholeCluster: Expectation | undefined): PendingProblem[] {
+  if (!wholeCluster) return [...pending]
+  return pending.map((problem) => (problem.isOfWholeCluster ? { ...problem, job: wholeCluster.job } : problem))
+}
+
+/** The problem that an expected event begins, if its end is to be awaited. */
+function listPending(event: ClusterEvent, expectation: Expectation): PendingProblem[] {
+  const { job } = expectation
+  if (!isProblem(event)) return []
+  if (!findCourse(expectation)) return [{ job, event }]
+
+  // No event ends the trouble that a guest had with stopping. Whether it runs again is checked after the start.
+  const isAboutStopping = /^(guest|task)\./.test(event.kind)
+  return isAboutStopping ? [] : [{ job, event, isOfWholeCluster: true }]
+}
+
+/** Proxmox repeats a replication that has failed after at most 30 minutes, and the watcher reads its result minutes later. */
+const replicationRetryMs = 35 * 60_000
+
 function isLate(problem: ClusterEvent, expectation: Expectation | undefined, now: number): boolean {
   if (!expectation) return true
   if (expectation.succeeded && isMeantToRemain(problem, expectation)) return false
-  return now >= expectation.overBy
+
+  const graceMs = problem.kind === 'replication.failed' ? replicationRetryMs : 0
+  return now >= expectation.overBy + graceMs
 }
 
 /** `planned` would lower the severity, but a problem that lasts too long was not planned. */
@@ -99,7 +122,9 @@ function isExpected(event: ClusterEvent, expectation: Expectation, { pending, ha
     // A migration that the job has ordered is its own, whatever else is wrong.
     const isOrderedMove = changes.some(({ kinds }) => kinds.every((kind) => kind === 'guest.moved'))
     const isRecovery = hasNoProblem && !isProblem(event)
-    if (isLasting || isOrderedMove || isRecovery) return true
+    // A replication that failed while the nodes booted is read late.
+    const isOfBoot = event.kind === 'replication.failed'
+    if (isLasting || isOrderedMove || isRecovery || isOfBoot) return true
   }
 
   // The job shut a node down for good, and HA fences it later: that belongs to the job as well.
@@ -125,7 +150,7 @@ function markDuringJob(event: ClusterEvent, expectations: readonly Expectation[]
   if (!isProblem(event)) return event
 
   const seenAt = event.seenAt ?? 0
-  const running = expectations.find(({ from, until }) => seenAt >= from && seenAt < until)
+  const running = expectations.find(({ from, until, jobEndsAt = until }) => seenAt >= from && seenAt < jobEndsAt)
   return running ? { ...event, beyond: { job: running.job, why: 'other' } } : event
 }
 

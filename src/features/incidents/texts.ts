@@ -22,6 +22,7 @@ export const incidentsEn = {
     'guest.error-cleared': ['The HA error of {guest} was cleared', 'The HA errors of {count} guests were cleared'],
     'guest.no-target': ['HA finds no node that may run {guest}', 'HA finds no node that may run {count} guests'],
     'guest.frozen': ['{guest} is frozen by HA until {node} is back', '{count} guests are frozen by HA'],
+    'guest.not-started': ['{guest} did not start with the cluster', '{count} guests did not start with the cluster'],
     'guest.stuck': ['HA makes no progress with {guest}', 'HA makes no progress with {count} guests'],
     'guest.restarted': [
       '{guest} stopped, and HA started it again on {node}',
@@ -92,6 +93,10 @@ export const incidentsEn = {
     'guest.frozen': {
       next: 'HA starts it when {node} is back. No other node takes it over.',
       action: 'If {node} is not back in 10 minutes, power it on.',
+    },
+    'guest.not-started': {
+      next: 'It ran before the cluster was shut down. Quorum does not try again by itself.',
+      action: 'Look at the reason: `why {vmid}`',
     },
     'guest.stuck': { next: 'HA keeps trying.', action: 'Look at the reason: `why {vmid}`' },
     'guest.restarted': {
@@ -310,6 +315,7 @@ export const incidentsEs: Same<typeof incidentsEn> = {
       'HA no encuentra un nodo que pueda ejecutar {count} guests',
     ],
     'guest.frozen': ['HA congeló {guest} hasta que vuelva {node}', 'HA congeló {count} guests'],
+    'guest.not-started': ['{guest} no arrancó con el clúster', '{count} guests no arrancaron con el clúster'],
     'guest.stuck': ['HA no avanza con {guest}', 'HA no avanza con {count} guests'],
     'guest.restarted': [
       '{guest} se detuvo y volvió a arrancar por HA en {node}',
@@ -384,6 +390,10 @@ export const incidentsEs: Same<typeof incidentsEn> = {
     'guest.frozen': {
       next: 'HA lo inicia cuando vuelva {node}. Ningún otro nodo toma su lugar.',
       action: 'Si {node} no vuelve en 10 minutos, enciéndelo.',
+    },
+    'guest.not-started': {
+      next: 'Estaba en ejecución antes de que se apagara el clúster. Quorum no vuelve a intentarlo por sí solo.',
+      action: 'Mira la razón: `why {vmid}`',
     },
     'guest.stuck': { next: 'HA sigue intentando.', action: 'Mira la razón: `why {vmid}`' },
     'guest.restarted': {

@@ -1,0 +1,113 @@
+import { sidOf } from '../../cluster/guests/ha-state.ts'
+import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { type Expectation, findCourse } from '../../core/expected.ts'
+import { repeat } from '../../core/repeat.ts'
+import type { Expectations } from '../../engine/jobs/expectations.ts'
+import { mostAffected, type ObservedGuest } from '../incidents/affected.ts'
+import type { ReadCluster } from '../incidents/cluster-observer.ts'
+import type { EventLog } from '../watch/event-log.ts'
+import type { ClusterView } from '../watch/freshness.ts'
+import { isUnfinished } from './planned-outage.ts'
+import type { Power } from './power.ts'
+
+interface Options {
+  cluster: string
+  power: Pick<Power, 'readShutdown' | 'saveShutdown'>
+  expectations: Pick<Expectations, 'findWholeCluster' | 'amendWholeCluster'>
+  events: Pick<EventLog<object>, 'view'>
+  readCluster: ReadCluster
+  /** Turns events into incidents. */
+  report(events: readonly ClusterEvent[]): Promise<void>
+  /** The wall clock, in milliseconds. */
+  now(): number
+  onError(error: Error): void
+}
+
+const everyMs = 5000
+const readTimeoutMs = 6000
+/** By then the nodes have booted and Ceph has settled, so a new problem is no longer one of the shutdown. */
+const backAfterMs = 10 * 60_000
+/** The further time that people have to arm HA and to switch on the other nodes. */
+const restoredWithinMs = 20 * 60_000
+
+/**
+ * Sees to it that a shutdown of the whole cluster hides no failure once it is over. After a start it reports the guests that
+ * stayed off. If nobody orders the start and the cluster comes back all the same, it ends what the shutdown expects.
+ * Runs in every worker, and asks Proxmox nothing except once after a start.
+ */
+export class OutageFollower {
+  readonly #options: Options
+  readonly #stop = new AbortController()
+  /** Where Quorum goes down with the cluster, the watcher has not seen the outage, so earlier times prove nothing. */
+  readonly #createdAtMs: number
+  #done: Promise<void> | undefined
+
+  constructor(options: Options) {
+    this.#options = options
+    this.#createdAtMs = options.now()
+  }
+
+  start(): this {
+    const { onError } = this.#options
+    this.#done ??= repeat(() => this.check(), { everyMs, signal: this.#stop.signal, onError })
+    return this
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#done
+  }
+
+  /** One round. */
+  async check(): Promise<void> {
+    const { cluster, expectations, events, now } = this.#options
+    const [expectation, view] = await Promise.all([expectations.findWholeCluster(cluster), events.view()])
+    if (!view) return
+
+    const isStartOver = expectation && findCourse(expectation) === 'comes-up' && now() >= expectation.overBy
+    if (isStartOver && !expectation.areGuestsChecked) {
+      // A cluster without quorum is an incident already, which says more than a list of all its guests.
+      if (view.state === 'fresh') await this.#reportUnstartedGuests(expectation, view)
+      await expectations.amendWholeCluster(expectation, { ...expectation, areGuestsChecked: true })
+    }
+
+    const calmSinceMs = Math.max(Date.parse(view.since), this.#createdAtMs, expectation?.jobEndsAt ?? 0)
+    if (view.state === 'fresh' && now() - calmSinceMs >= backAfterMs) await this.#noteReturn(expectation)
+  }
+
+  async #reportUnstartedGuests({ job, until }: Expectation, view: ClusterView): Promise<void> {
+    const { cluster, power, readCluster, report, now } = this.#options
+    const record = await power.readShutdown(cluster)
+    const owed = new Set(record?.guests.map(sidOf))
+    const isWanted = (guest: string): boolean => owed.has(guest)
+    const { guests } = await readCluster({ isWanted, timeoutMs: readTimeoutMs, signal: this.#stop.signal })
+
+    const at = view.clock ?? new Date(now()).toISOString()
+    const startEndedAtMs = Date.parse(at) - (now() - until)
+    const unstarted = guests.filter((seen) => isWanted(seen.guest) && isLeftOff(seen, startEndedAtMs))
+    if (unstarted.length === 0) return
+
+    const toEvent = ({ guest, name, node }: ObservedGuest): ClusterEvent => {
+      const key = `guest.not-started ${guest} ${job}`
+      return { kind: 'guest.not-started', cluster, key, severity: 'critical', at, node, guest, values: { name } }
+    }
+    await report(unstarted.slice(0, mostAffected).map(toEvent))
+  }
+
+  async #noteReturn(expectation: Expectation | undefined): Promise<void> {
+    const { cluster, power, expectations, now } = this.#options
+    if (expectation && expectation.until > now()) {
+      const released = { ...expectation, until: now(), overBy: now() + restoredWithinMs }
+      await expectations.amendWholeCluster(expectation, released)
+    }
+
+    const record = await power.readShutdown(cluster)
+    if (isUnfinished(record)) await power.saveShutdown(cluster, { ...record, backByHandAtMs: now() })
+  }
+}
+
+/** @param startEndedAtMs on the clock of Proxmox. A guest that somebody has stopped since is meant to be off. */
+function isLeftOff({ running, isUnreachable, stopRequestedAt = 0 }: ObservedGuest, startEndedAtMs: number): boolean {
+  const isOff = running === false || isUnreachable === true
+  return isOff && stopRequestedAt <= startEndedAtMs
+}

@@ -1,0 +1,69 @@
+/** Tells a cluster that is off on purpose from one that has failed, so that nobody is sent to check the network. */
+import { type Refused, Unavailable } from '../../core/errors.ts'
+import { fill, type Locale } from '../../core/language.ts'
+import type { OwnWords, Sentence } from '../../core/refusal.ts'
+import { moment } from '../../core/time.ts'
+import type { Power } from './power.ts'
+import type { ShutdownRecord } from './shutdown-record.ts'
+
+const en = {
+  title: 'Cluster {cluster} is shut down',
+  person: 'Cluster {cluster} does not answer because it was shut down on request, on {time}.',
+  ups: 'Cluster {cluster} does not answer because Quorum shut it down on {time}: its UPS was on battery.',
+  hint: 'To bring it back as it was: `cluster start`',
+  button: 'Start the cluster',
+}
+
+const es: typeof en = {
+  title: 'El clúster {cluster} está apagado',
+  person: 'El clúster {cluster} no responde porque alguien pidió apagarlo, el {time}.',
+  ups: 'El clúster {cluster} no responde porque Quorum lo apagó el {time}: su UPS funcionaba con batería.',
+  hint: 'Para dejarlo como estaba: `cluster start`',
+  button: 'Arrancar el clúster',
+}
+
+export const isPowerJob = ({ worker }: { worker: string }): boolean =>
+  worker === 'cluster-shutdown' || worker === 'cluster-start'
+
+/** When the last node got its command. It is 0 if none did. */
+const findLastCommandMs = ({ nodes }: ShutdownRecord): number =>
+  Math.max(0, ...nodes.map(({ commandedAtMs = 0 }) => commandedAtMs))
+
+/** Whether the cluster is on its way down, off or on its way up: neither `cluster start` nor people have brought it back. */
+export function isUnfinished(record: ShutdownRecord | undefined): record is ShutdownRecord {
+  if (!record || record.phase === 'started') return false
+
+  // A later shutdown continues the record, so a return counts only if it came after the last command.
+  const { backByHandAtMs } = record
+  return backByHandAtMs === undefined || backByHandAtMs < findLastCommandMs(record)
+}
+
+/** Why a cluster does not answer, and the next step. There is no result unless its nodes were shut down on purpose. */
+export async function describePlannedOutage(
+  power: Power,
+  cluster: string,
+  locale: Locale,
+): Promise<(Sentence & { title: string }) | undefined> {
+  const record = await power.readShutdown(cluster)
+  if (!isUnfinished(record)) return undefined
+
+  const commandedAtMs = findLastCommandMs(record)
+  if (commandedAtMs === 0) return undefined
+
+  const texts = { en, es }[locale.language]
+  const values = { cluster, time: moment(commandedAtMs, locale) }
+  const { hint, button } = texts
+  return { title: fill(texts.title, values), says: fill(texts[record.orderedBy], values), hint, button }
+}
+
+/** A node without power refuses no connection, so asking it often ends as slow. */
+const silenceCodes = ['proxmox-unreachable', 'proxmox-slow']
+
+/** Other words for an error, under its own code, if it comes from a cluster that was shut down. */
+export async function explainOutage(power: Power, error: Refused | Unavailable, locale: Locale): Promise<OwnWords> {
+  if (!(error instanceof Unavailable) || !silenceCodes.includes(error.code)) return {}
+
+  const cluster = error.service.replace(/^Proxmox /, '')
+  const outage = await describePlannedOutage(power, cluster, locale)
+  return outage ? { [error.code]: outage } : {}
+}
