@@ -13,6 +13,7 @@ import { drillClicks } from '../features/drills/schedules/schedule-cards.ts'
 import { RedisHealthStore } from '../features/health/health-store.ts'
 import { incidentClicks } from '../features/incidents/cards/incident-clicks.ts'
 import { pageClicks } from '../features/incidents/oncall/pages/page-clicks.ts'
+import { explainOutage } from '../features/power/planned-outage.ts'
 import { resumeUpdateClicks } from '../features/updates/resume-clicks.ts'
 import { openCounterStore } from '../features/usage/counters.ts'
 import { explainLine } from '../proxmox/explain.ts'
@@ -49,6 +50,7 @@ export function dispatchServices(parts: {
 }): DispatchServices {
   const { runtime, readers, jobs } = parts
   const { config, queueRedis, prefix, seal } = runtime
+  const power = openPower(runtime)
   const hasEnded = async (id: string) => ((await runtime.ended.of(id)) ?? (await parts.ends.of(id))) !== undefined
 
   return {
@@ -77,7 +79,7 @@ export function dispatchServices(parts: {
     trail: runtime.audit.trail,
     drafts: new RedisDrafts(queueRedis, prefix, seal),
     drains: new RedisDrains(queueRedis, prefix, seal),
-    power: openPower(runtime),
+    power,
     health: new RedisHealthStore({ redis: queueRedis, prefix, seal, now: runtime.now }),
     counters: openCounterStore({ redis: queueRedis, prefix, seal }),
     installs: openInstalls(runtime),
@@ -104,6 +106,7 @@ export function dispatchServices(parts: {
     approvals: (approvalClass) => config.approvals[approvalClass],
     soloMs: config.approvals.soloMs,
     explain: explainer(config),
+    explainOutage: (error, locale) => explainOutage(power, error, locale),
     report: runtime.report,
     hash: (value) => seal.name(value),
     now: Date.now,

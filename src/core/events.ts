@@ -7,6 +7,7 @@ import type { Language, Locale } from './language.ts'
 import type { ActionId, Target } from './message.ts'
 import type { Enqueue, PendingOrders } from './orders/order.ts'
 import type { ProxmoxPort } from './ports.ts'
+import type { OwnWords } from './refusal.ts'
 import type { Identity } from './roles.ts'
 import type { Services } from './services.ts'
 
@@ -85,6 +86,8 @@ export interface DispatchServices extends Services {
   soloMs?: number | undefined
   /** Translates an error of a client, such as the one for Proxmox. An error that it does not know is a bug in Quorum. */
   explain(error: unknown): Refused | Unavailable | undefined
+  /** Other words for the error, if its cluster does not answer because it was shut down. */
+  explainOutage(error: Refused | Unavailable, locale: Locale): Promise<OwnWords>
   /** Logs a bug and returns the id to find it in the log. */
   report(error: unknown, about: Record<string, unknown>): string
   hash(value: unknown): string

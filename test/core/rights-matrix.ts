@@ -118,6 +118,7 @@ export function startDispatch() {
     once: (_about, change) => change(),
     approvals: (of) => (of === 'endangers' ? 0 : 1),
     explain: () => undefined,
+    explainOutage: async () => ({}),
     explainLine: () => undefined,
     report: (error) => `q-${String(error)}`,
     hash: (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12),

@@ -67,6 +67,9 @@ export interface ShutdownRecord {
   /** The flags that were not set before. */
   cephFlags: string[]
 
+  /** When the cluster had had quorum for ten minutes without a shutdown or start: people run it, although this record is open. */
+  backByHandAtMs?: number
+
   /** This shutdown once it has ended, and until then the one before it. */
   lastMeasured?: MeasuredShutdown
 }
