@@ -17,21 +17,23 @@ export default defineCommand({
   positionals: ['job'],
   text: {
     en: {
-      summary: 'Cancel a job that is queued or running',
+      summary: 'Cancel a job that is scheduled, queued or running',
       args: { job: 'Job id' },
       words: {
         title: 'Cancel: {title}',
         leftQueue: 'The job was still queued. Nothing was changed.',
+        unscheduled: 'The job is no longer scheduled. Nothing was changed.',
         stopping: "The Proxmox task is being stopped. The job's own card will show what is left.",
         clickTask: 'Open the task {type} of node {node} in the task list at the bottom, then click "Stop"',
       },
     },
     es: {
-      summary: 'Cancelar un trabajo en cola o en ejecución',
+      summary: 'Cancelar un trabajo programado, en cola o en ejecución',
       args: { job: 'Id del trabajo' },
       words: {
         title: 'Cancelar: {title}',
         leftQueue: 'El trabajo todavía estaba en cola. No se cambió nada.',
+        unscheduled: 'El trabajo ya no está programado. No se cambió nada.',
         stopping: 'Se está deteniendo la tarea de Proxmox. La tarjeta del trabajo mostrará qué queda.',
         clickTask: 'Abre la tarea {type} del nodo {node} en la lista de tareas de abajo, luego clic en «Stop»',
       },
@@ -67,7 +69,8 @@ export default defineCommand({
       async act() {
         const result = await services.jobs.cancel(job.id, asker.identity)
         if (result === 'ended') throw new Refused('already-ended', { job: job.id })
-        return { title, text: say(result === 'left-queue' ? 'leftQueue' : 'stopping'), job: job.id }
+        if (result === 'stopping') return { title, text: say('stopping'), job: job.id }
+        return { title, text: say(job.isScheduled ? 'unscheduled' : 'leftQueue'), job: job.id }
       },
     })
   },

@@ -1,13 +1,16 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { jobTones, timeCells } from '../../src/core/cards/marks.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
-import { visibleJobs } from '../../src/core/job.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { listScheduledJobs, visibleJobs } from '../../src/core/job.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { fill } from '../../src/core/language.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
+import { moment } from '../../src/core/time.ts'
 
 const mostJobs = 20
+/** Scheduled jobs stand above the others, and must leave room for them. */
+const mostScheduledAbove = 5
 
 /** Lists the jobs of the channel's cluster, or of all clusters that the asker may see. */
 export default defineCommand({
@@ -16,15 +19,20 @@ export default defineCommand({
   risk: 'reads',
   pools: 'shown',
   cluster: false,
-  args: z.object({ live: arg.boolean().prefault('false') }),
+  args: z.object({ live: arg.boolean().prefault('false'), scheduled: arg.boolean().prefault('false') }),
   text: {
     en: {
       summary: 'List the jobs, newest first',
-      args: { live: 'Only jobs that are queued or running' },
+      args: { live: 'Only jobs that are queued or running', scheduled: 'Only jobs that wait for their time' },
       words: {
         title: '{count} jobs',
         live: '{count} not finished',
         failed: '{count} failed',
+        scheduled: '{count} scheduled',
+        scheduledFor: 'scheduled for {time}',
+        moreScheduled: 'The next {shown} of {count} scheduled jobs are shown.',
+        seeScheduled: 'To see more: `job list scheduled:true`',
+        noneScheduled: 'No job is scheduled. To schedule one, add a time to its command, such as `at:02:00`.',
         noneFailed: 'none failed',
         none: 'No jobs yet. A command such as `vm create NAME` starts one.',
         noneLive: 'No job is queued or running. To see all: `job list`.',
@@ -36,11 +44,17 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar los trabajos, los más recientes primero',
-      args: { live: 'Solo los trabajos en cola o en ejecución' },
+      args: { live: 'Solo los trabajos en cola o en ejecución', scheduled: 'Solo los trabajos que esperan su hora' },
       words: {
         title: '{count} trabajos',
         live: '{count} sin terminar',
         failed: '{count} fallidos',
+        scheduled: '{count} con hora programada',
+        scheduledFor: 'programado para el {time}',
+        moreScheduled: 'Se muestran los próximos {shown} de {count} trabajos programados.',
+        seeScheduled: 'Para ver más: `job list scheduled:true`',
+        noneScheduled:
+          'No hay trabajos programados. Para programar uno, agrega una hora a su comando, como `at:02:00`.',
         noneFailed: 'sin fallas',
         none: 'Todavía no hay trabajos. Un comando como `vm create NAME` inicia uno.',
         noneLive: 'Ningún trabajo está en cola ni en ejecución. Para ver todos: `job list`.',
@@ -55,23 +69,36 @@ export default defineCommand({
     en: [
       'jobs',
       ['(running|pending) jobs', 'live:true'],
+      ['scheduled jobs', 'scheduled:true'],
       '(is it done|progress|are you done)',
       '(migration|backup|clone|download|restore|update) (progress|running)',
       '(migration|clone|download|restore) (status|failed|stuck)',
     ],
-    es: ['(trabajos|ya terminó|cuánto falta)', 'cómo va la migración'],
+    es: ['(trabajos|ya terminó|cuánto falta)', 'cómo va la migración', ['trabajos programados', 'scheduled:true']],
   },
   examples: [
     { say: 'job list', answers: true },
     { say: 'job list live:true', answers: true },
+    { say: 'job list scheduled:true', answers: true },
   ],
   async plan({ args, cluster, channel, asker, say, services }) {
     const { labels, jobStates, say: shared } = services.words[asker.language]
+    const lookup = { services, asker, channel }
     const filter = { live: args.live, most: mostJobs }
-    const listed = await services.jobs.list(cluster === '' ? filter : { ...filter, cluster })
-    const seen = await visibleJobs({ services, asker, channel }, listed)
-    if (seen.length === 0)
-      return answer({ title: say('title', { count: 0 }), text: say(args.live ? 'noneLive' : 'none') })
+    const listed = args.scheduled ? [] : await services.jobs.list(cluster === '' ? filter : { ...filter, cluster })
+    const others = await visibleJobs(lookup, listed)
+
+    const allScheduled = args.live && !args.scheduled ? [] : await listScheduledJobs(services.jobs)
+    const inCluster = allScheduled.filter((job) => cluster === '' || job.cluster === cluster)
+    const scheduled = await visibleJobs(lookup, inCluster)
+    const soonest = scheduled.slice(0, args.scheduled ? mostJobs : mostScheduledAbove)
+
+    const seen = [...soonest, ...others]
+    if (seen.length === 0) {
+      const title = say('title', { count: 0 })
+      if (args.scheduled) return answer({ title, text: say('noneScheduled') })
+      return answer({ title, text: say(args.live ? 'noneLive' : 'none') })
+    }
 
     const times = timeCells(
       seen.map(({ createdAt }) => createdAt),
@@ -81,7 +108,7 @@ export default defineCommand({
       const { id, title, state, cluster: place, position, locks } = job
       const progress = state === 'running' ? job.progress : undefined
       const details = [
-        jobStates[state],
+        job.isScheduled ? say('scheduledFor', { time: moment(job.dueAtMs!, asker) }) : jobStates[state],
         progress && fill(shared.stepOf, { step: progress.step, of: progress.of }),
         progress?.percent !== undefined && `${progress.percent} %`,
         position !== undefined && say('place', { position }),
@@ -102,18 +129,25 @@ export default defineCommand({
       ]
     })
 
-    const liveCount = seen.filter(({ endedAt }) => endedAt === undefined).length
+    const liveCount = others.filter(({ endedAt }) => endedAt === undefined).length
     const failedCount = seen.filter(({ state }) => state === 'failed').length
     const verdicts: string[] = []
+    if (scheduled.length > 0) verdicts.push(say('scheduled', { count: scheduled.length }))
     if (liveCount > 0) verdicts.push(say('live', { count: liveCount }))
     if (failedCount > 0) verdicts.push(say('failed', { count: failedCount }))
-    return answer({
-      title: `${say('title', { count: seen.length })}: ${verdicts.join(', ') || say('noneFailed')}`,
+
+    const card: Answer = {
+      title: `${say('title', { count: scheduled.length + others.length })}: ${verdicts.join(', ') || say('noneFailed')}`,
       table: tableOf([shared.job, say('what'), labels.status, say('who'), say('when'), labels.cluster], rows, [
         say('what'),
         labels.status,
         say('when'),
       ]),
-    })
+    }
+    if (soonest.length < scheduled.length) {
+      card.text = say('moreScheduled', { shown: soonest.length, count: scheduled.length })
+      if (!args.scheduled) card.text += ` ${say('seeScheduled')}`
+    }
+    return answer(card)
   },
 })

@@ -5,7 +5,8 @@ import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findJob } from '../../src/core/job.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
-import { optionalField, type State } from '../../src/core/message.ts'
+import { commandButton, optionalField, type State } from '../../src/core/message.ts'
+import { formatDueTime } from '../../src/core/orders/schedule.ts'
 import { toMessageError, withCommands } from '../../src/core/refusal.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
 import type { JobView } from '../../src/core/worker.ts'
@@ -37,6 +38,8 @@ export default defineCommand({
       args: { job: 'Job id. Default: the newest job' },
       words: {
         at: 'Requested',
+        scheduled: 'scheduled',
+        due: 'Scheduled for',
         took: 'Ended',
         tookValue: '{at}, after {duration}',
         place: 'Position in the queue',
@@ -52,6 +55,8 @@ export default defineCommand({
       args: { job: 'Id del trabajo. Por defecto: el más reciente' },
       words: {
         at: 'Solicitado',
+        scheduled: 'programado',
+        due: 'Programado para',
         took: 'Terminó',
         tookValue: '{at}, después de {duration}',
         place: 'Posición en la cola',
@@ -80,17 +85,22 @@ export default defineCommand({
       .filter(({ owner }) => owner !== undefined && owner !== job.id)
       .map(({ owner, name }) => say('waitsFor', { owner, lock: lockName(name) }))
     const heldLocks = job.locks.filter(({ owner }) => owner === job.id).map(({ name }) => lockName(name))
+    // A scheduled job has not been at work while it waited, unless it never came to its time.
+    const { createdAt, dueAtMs = createdAt, endedAt = 0 } = job
+    const beganAtMs = endedAt < dueAtMs ? createdAt : dueAtMs
+    const stateText = job.isScheduled ? say('scheduled') : words.jobStates[job.state]
     const ended = job.endedAt !== undefined && {
       at: moment(job.endedAt, asker),
-      duration: formatDuration((job.endedAt - job.createdAt) / 1000),
+      duration: formatDuration((job.endedAt - beganAtMs) / 1000),
     }
 
     const fields = [
       asDetail({ name: words.say.job, value: job.id, short: shortJobId(job.id) }),
-      { name: words.labels.status, value: words.jobStates[job.state], tone: jobTones[job.state] },
+      { name: words.labels.status, value: stateText, tone: jobTones[job.state] },
       asDetail({ name: words.labels.cluster, value: job.cluster }),
       { name: words.say.asker, value: services.access.nameOf(job.requester) },
       { name: say('at'), value: moment(job.createdAt, asker) },
+      ...optionalField(say('due'), job.dueAtMs && formatDueTime(job.dueAtMs, asker)),
       ...optionalField(say('took'), ended && say('tookValue', ended)),
       ...optionalField(say('place'), job.position?.toString()),
       ...optionalField(say('waits'), waits.join('\n')),
@@ -105,8 +115,11 @@ export default defineCommand({
     }
 
     // This card is not updated while the job runs; the job's own card is.
-    const card: Answer = { title: `${job.title}: ${words.jobStates[job.state]}`, state: states[job.state], fields }
+    const card: Answer = { title: `${job.title}: ${stateText}`, state: states[job.state], fields }
     if (job.progress && job.endedAt === undefined) card.progress = job.progress
+    if (job.dueAtMs !== undefined && job.endedAt === undefined) {
+      card.actions = [commandButton(`job cancel ${job.id}`, words.actions.cancel)]
+    }
     if (job.error) card.error = describeError(job.error)
     return answer(card)
 

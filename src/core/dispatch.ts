@@ -11,7 +11,9 @@ import { type Action, type ActionId, offerCode, type Target } from './message.ts
 import { originalCard } from './orders/approvals.ts'
 import { decide } from './orders/decisions.ts'
 import { executeOrder } from './orders/execute.ts'
+import type { Order } from './orders/order.ts'
 import { answerCardKey, readLocale, readLocaleForLine, readOrder, tryReadLine } from './orders/read-order.ts'
+import { explainPresentRefusal } from './orders/schedule.ts'
 import { redact } from './redact.ts'
 import { refusalMessage } from './refusal.ts'
 import { detectLanguage } from './resolver/interpret.ts'
@@ -52,17 +54,20 @@ export class Dispatch {
     const card = answerCardKey(typed, services)
     const attempt = { identity, target, thread, card, line, locale }
 
+    let order: Order | undefined
     try {
       const answered = await findAnsweredButton(typed, services)
       if (answered) return await this.#clickFor(typed, answered, attempt)
 
       rememberCard(typed, card, services)
-      const order = await readOrder(typed, locale, services)
+      order = await readOrder(typed, locale, services)
       if (tryReadLine(line, services.catalogue)?.isGroupAlone) await answerGroup(order, typed, services)
       else await executeOrder(order, services)
     } catch (thrown) {
-      if (mayBeSentence(thrown)) await this.#resolve(typed, thrown, attempt)
-      else await this.#answerError(thrown, attempt)
+      if (mayBeSentence(thrown)) return this.#resolve(typed, thrown, attempt)
+
+      const remark = order && thrown instanceof Refused ? explainPresentRefusal(order, thrown.code) : undefined
+      await this.#answerError(thrown, attempt, remark === undefined ? {} : { remark })
     }
   }
 

@@ -23,6 +23,10 @@ export async function visibleJobs({ services, asker, channel }: Lookup, jobs: re
   return jobs.filter((_, i) => holds(roles[i], 'viewer'))
 }
 
+/** All of them, soonest first: people who may see only some must find theirs. */
+export const listScheduledJobs = (jobs: Services['jobs']): Promise<JobView[]> =>
+  jobs.list({ scheduled: true, most: Number.POSITIVE_INFINITY })
+
 const maxSearchedJobs = 100
 const maxNamedIds = 5
 
@@ -33,23 +37,26 @@ const maxNamedIds = 5
 export async function findJob(lookup: Lookup, given: string | undefined): Promise<JobView> {
   const { jobs } = lookup.services
   if (given === undefined) {
-    const [newest] = await visibleJobs(lookup, await jobs.list({ most: maxSearchedJobs }))
+    const [recent] = await visibleJobs(lookup, await jobs.list({ most: maxSearchedJobs }))
+    const scheduled = await visibleJobs(lookup, await listScheduledJobs(jobs))
+    const newest = scheduled.reduce((a, b) => (a && a.createdAt > b.createdAt ? a : b), recent)
     if (!newest) throw new Refused('unknown-job', { given: '' })
     return newest
   }
 
   const exact = await jobs.get(withJobPrefix(given))
-  const candidates = await visibleJobs(lookup, exact ? [exact] : await listRecentAndLive(jobs))
+  const candidates = await visibleJobs(lookup, exact ? [exact] : await listRecentAndOpen(jobs))
   const job = chooseById(candidates, given, 'job list')
   if (!job) throw new Refused('unknown-job', { given })
   return job
 }
 
-/** A job that has run for long is in `job list live:true`, however many came after it. */
-async function listRecentAndLive(jobs: Services['jobs']): Promise<JobView[]> {
+/** A job that has run for long or waits for its time is found, however many came after it. */
+async function listRecentAndOpen(jobs: Services['jobs']): Promise<JobView[]> {
   const lists = await Promise.all([
     jobs.list({ most: maxSearchedJobs }),
     jobs.list({ live: true, most: maxSearchedJobs }),
+    listScheduledJobs(jobs),
   ])
   return [...new Map(lists.flat().map((job) => [job.id, job])).values()]
 }

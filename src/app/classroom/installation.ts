@@ -191,7 +191,8 @@ async function endCards(
     await incidents.act(id, { kind: 'resolve', by: identity, text }, {})
   }
 
-  for (const { id, title } of await jobs.list({ live: true, most: 500 })) {
+  const lists = await Promise.all([jobs.list({ live: true, most: 500 }), jobs.list({ scheduled: true, most: 500 })])
+  for (const { id, title } of lists.flat()) {
     const job = await runs.record(id)
     if (!job) continue
 

@@ -2,9 +2,9 @@ import type { Config, Environment } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { findNode } from '../../core/guests/find.ts'
 import { fill } from '../../core/language.ts'
-import type { Message } from '../../core/message.ts'
 import type { OrderedJob } from '../../core/orders/order.ts'
 import { stillAllowed } from '../../core/orders/rights.ts'
+import { describeQueuedJob } from '../../core/orders/schedule.ts'
 import type { JobService } from '../../engine/jobs/job-service.ts'
 import type { DrillServices } from '../../features/drills/drills.ts'
 import { drillJobTexts } from '../../features/drills/job/texts.ts'
@@ -105,7 +105,7 @@ function openScheduledRuns(
       const plan = { title, hash: seal.name(job.payload), fields: shows }
       await audit.log.append({ kind: 'ordered', who, target, cluster, card, path, line, plan, approvals, job: id })
 
-      const message: Message = { title, state: 'queued', fields: shows, job: id }
+      const message = describeQueuedJob(job, words[language], now())
       await outbox.put({ key: card, target, language, message, order: CardStage.queued })
       await jobs.enqueue(job)
       return true

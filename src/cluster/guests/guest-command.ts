@@ -6,7 +6,7 @@ import { reads } from '../../core/needs.ts'
 import type { Words } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest } from '../../proxmox/port.ts'
-import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from './guest.ts'
+import { decidedOn, essentialsOf, type GuestFacts, guestTitle, readGuest, refuseLocked } from './guest.ts'
 
 /** What the commands that change one guest have in common. */
 export const changesGuest = {
@@ -64,6 +64,7 @@ export function runOnGuest(
     warnings,
     explain: { shell: [`${shell}   # ${node}`], clicks: [clickSelect, say('click', placeholders)] },
     state: decidedOn(facts),
+    essentials: essentialsOf(facts, job),
     isCumulative,
   }
   if (risk) plan.risk = risk

@@ -1,6 +1,7 @@
 import { Refused } from '../../core/errors.ts'
 import { findGuest, findNode, guestsCalled, readResources } from '../../core/guests/find.ts'
 import { refuseOldName } from '../../core/guests/renamed-guests.ts'
+import type { JobRequest } from '../../core/worker.ts'
 import type { Guest, GuestConfig, GuestState, Proxmox, Resources } from '../../proxmox/port.ts'
 import { parseConfig } from './config/parse.ts'
 
@@ -86,6 +87,16 @@ export const decidedOn = ({ guest, state, config }: GuestFacts) => ({
   digest: config.digest,
   ha: state.haManaged,
 })
+
+/**
+ * The `essentials` of a plan about a guest. A snapshot changes `parent` and with it the digest, and hourly ones would stop every
+ * scheduled job. The rest of the configuration stays in: its MAC addresses and UUIDs also tell the guest from a successor.
+ */
+export function essentialsOf(facts: GuestFacts, { payload }: JobRequest): unknown {
+  const { digest: _digest, parent: _parent, lock: _lock, ...config } = facts.config
+  const { digest: _plannedDigest, ...work } = payload as Record<string, unknown>
+  return { ...decidedOn(facts), digest: null, config, work }
+}
 
 /** @throws Refused `guest-locked` */
 export function refuseLocked({ guest, config }: GuestFacts): void {

@@ -18,7 +18,16 @@ import { optionalField } from '../../core/message.ts'
 import { reads } from '../../core/needs.ts'
 import { formatDuration } from '../../core/time.ts'
 import type { JobRequest, Worker } from '../../core/worker.ts'
-import { decidedOn, type GuestFacts, guestCliName, guestTitle, hasAgent, readGuest, refuseLocked } from './guest.ts'
+import {
+  decidedOn,
+  essentialsOf,
+  type GuestFacts,
+  guestCliName,
+  guestTitle,
+  hasAgent,
+  readGuest,
+  refuseLocked,
+} from './guest.ts'
 import type { WithWords } from './guest-command.ts'
 import {
   changesOneOrMany,
@@ -119,13 +128,33 @@ export function powerCommand(worker: PowerWorker, command: PowerCommand): Comman
       const typedGuest = singleGuest(context.args)
       if (typedGuest === undefined) return planForSelection(context, command)
 
-      const facts = await readGuest(context.proxmox, typedGuest, context.cluster, context.signal)
+      const present = await readGuest(context.proxmox, typedGuest, context.cluster, context.signal)
+      const facts = context.isForLater ? assumeReady(action, present) : present
       refuseImpossible(action, facts)
-      return planForGuest(context, command, facts, worker)
+
+      const plan = planForGuest(context, command, facts, worker)
+      if (plan.kind === 'run' && facts !== present) {
+        const warning = present.state.status === 'stopped' ? 'stoppedNow' : 'runningNow'
+        plan.warnings.unshift(context.say(warning, { name: facts.guest.name }))
+      }
+      return plan
     },
   })
   if (!vmOnly.includes(action)) defined.also = ['ct']
   return defined
+}
+
+/** People schedule a shutdown for the night and the start for the morning, so a later job is planned for the state that it needs. */
+function assumeReady(action: PowerAction, facts: GuestFacts): GuestFacts {
+  const { status } = facts.state
+  const withStatus = (assumed: typeof status): GuestFacts => ({
+    ...facts,
+    state: { ...facts.state, status: assumed, uptime: 0 },
+  })
+
+  if (action === 'start' && status === 'running') return withStatus('stopped')
+  if (status === 'stopped' && action !== 'start' && action !== 'resume') return withStatus('running')
+  return facts
 }
 
 async function planForSelection(context: PowerContext, { action, bulk, text }: PowerCommand): Promise<Plan> {
@@ -171,7 +200,8 @@ function planForGuest(
   if (text.en.warning) warnings.push(say('warning', { vmid }))
   if (text.en.underHa && state.haManaged) warnings.push(say('underHa', { name, vmid }))
 
-  return run(worker.job({ vmid, kind, name, action, timeoutSeconds: seconds, force: force || undefined }), {
+  const job = worker.job({ vmid, kind, name, action, timeoutSeconds: seconds, force: force || undefined })
+  return run(job, {
     title: say('title', { guest: guestTitle(guest) }),
     running: say('running', { guest: guestTitle(guest) }),
     node,
@@ -182,6 +212,7 @@ function planForGuest(
       clicks: [fill(guests.clickSelect, { vmid, name, node }), say('click')],
     },
     state: decidedOn(facts),
+    essentials: essentialsOf(facts, job),
   })
 }
 
@@ -239,6 +270,8 @@ const en = {
   guest: 'Name or VMID',
   words: {
     timeout: 'Timeout',
+    runningNow: '{name} is running now. If it is still running at that time, nothing is done.',
+    stoppedNow: '{name} is stopped now. If it is still stopped at that time, nothing is done.',
     thenRunning: '{seconds} s, then it keeps running',
     thenStopped: '{seconds} s, then it is stopped hard',
     noAgent: 'It has no guest agent: it shuts down only if its system responds to ACPI.',
@@ -259,6 +292,8 @@ const es = {
   guest: 'Nombre o VMID',
   words: {
     timeout: 'Tiempo de espera',
+    runningNow: '{name} está en ejecución ahora. Si sigue así a esa hora, no se hace nada.',
+    stoppedNow: '{name} no está en ejecución ahora. Si sigue así a esa hora, no se hace nada.',
     thenRunning: '{seconds} s; después sigue en ejecución',
     thenStopped: '{seconds} s; después se detiene a la fuerza',
     noAgent: 'No tiene guest agent: solo se apaga si su sistema responde a ACPI.',

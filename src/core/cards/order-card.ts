@@ -4,6 +4,7 @@ import { dateButtons } from '../guests/guest-identity.ts'
 import { fill, type Language } from '../language.ts'
 import type { Field, Message } from '../message.ts'
 import type { Approved, Order, PendingOrder } from '../orders/order.ts'
+import { dueFields } from '../orders/schedule.ts'
 import type { Words } from '../ports.ts'
 import type { Services } from '../services.ts'
 import { type Card, CardStage, stageOf } from './outbox.ts'
@@ -31,6 +32,7 @@ export async function showOnCard(
     seenAtSeconds,
     order: stageOf(order, stage),
   }
+  if (order.dueAtMs !== undefined) card.neededAtMs = order.dueAtMs
   if (thread !== undefined) {
     card.thread = thread
     card.message.thread = thread
@@ -57,7 +59,7 @@ export const planFields = ({ shows, warnings }: ChangePlan, { say }: Words): Fie
 ]
 
 /** The card for `--explain`: the plan, and how to do the same by hand. */
-export function explainedCard(plan: ChangePlan, words: Words): Message {
+export function explainedCard(order: Order, plan: ChangePlan, words: Words): Message {
   const { say } = words
   const byHand = [
     { name: say.byShell, value: plan.explain.shell.join('\n') },
@@ -67,7 +69,7 @@ export function explainedCard(plan: ChangePlan, words: Words): Message {
     title: fill(say.wouldRun, { title: plan.title }),
     state: 'info',
     text: say.explainText,
-    fields: [...planFields(plan, words), ...byHand].filter(({ value }) => value !== ''),
+    fields: [...dueFields(order), ...planFields(plan, words), ...byHand].filter(({ value }) => value !== ''),
   }
 }
 

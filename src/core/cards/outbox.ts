@@ -21,6 +21,8 @@ export interface Card {
   cluster?: string | undefined
   /** Its buttons mean the guests and snapshots of this moment, on the cluster's clock. */
   seenAtSeconds?: number | undefined
+  /** It is changed again at this time, so it is kept until then, with the card whose thread it belongs to. */
+  neededAtMs?: number
   /** Without one, the card has the language of its channel. */
   language?: Language
   /** The card is about this student's simulated cluster, and its buttons act there. */

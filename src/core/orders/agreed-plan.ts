@@ -1,4 +1,4 @@
-import type { ChangePlan } from '../command.ts'
+import type { ChangePlan, RunPlan } from '../command.ts'
 import type { DispatchServices } from '../events.ts'
 import type { Order } from './order.ts'
 import { planHash } from './planning.ts'
@@ -13,4 +13,10 @@ export function isAgreedPlan(
   const riskierStates = plan.kind === 'run' ? (plan.riskierStates ?? []) : []
 
   return [plan.state, ...riskierStates].some((state) => planHash(order, { ...plan, state }, services) === agreedHash)
+}
+
+/** Identifies a plan over days, in which more changes around it than in the minutes of a confirmation. Not every plan can be. */
+export function hashEssentials({ essentials, job, risk }: RunPlan, services: DispatchServices): string | undefined {
+  if (essentials === undefined) return undefined
+  return services.hash({ worker: services.catalogue.workerName(job.worker), essentials, risk: risk ?? null })
 }

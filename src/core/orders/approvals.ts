@@ -12,6 +12,7 @@ import { type ApprovalCard, notifyApprovers } from './notify.ts'
 import type { Order, PendingOrder } from './order.ts'
 import { planHash, planOrder } from './planning.ts'
 import { placeOf } from './rights.ts'
+import { dueFields } from './schedule.ts'
 
 /**
  * An order that needs an approval is shown in all channels of its cluster. The key of such a copy is the key of the
@@ -26,6 +27,8 @@ interface ConfirmOptions {
   after?: PendingOrder | undefined
   /** The plan is no longer the one that people were asked about. */
   isChanged?: boolean
+  /** For a question that nobody is waiting for: why it is asked, and until when it stays open (milliseconds). */
+  question?: { text: string; expiresAt: number }
 }
 
 /** Asks the requester to confirm a plan. */
@@ -33,30 +36,31 @@ export async function askToConfirm(
   order: Order,
   plan: ChangePlan,
   services: DispatchServices,
-  { after, isChanged = false }: ConfirmOptions = {},
+  { after, isChanged = false, question }: ConfirmOptions = {},
 ): Promise<void> {
   const words = services.words[order.language]
   const { actions, say } = words
   const hash = planHash(order, plan, services)
   const pending = { ...waitingFor('confirm', order, services, after), plan: hash }
+  if (question) pending.expiresAt = question.expiresAt
 
   const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
   const isDangerous = classes.some((approvalClass) => approvalClass !== 'endangers')
 
   const asker = describeRequest(order).by
-  const text = fill(say.confirmText, { asker, minutes: minutesToDecide(services) })
-  const question: Message = {
+  const text = question?.text ?? fill(say.confirmText, { asker, minutes: minutesToDecide(services) })
+  const message: Message = {
     title: plan.title,
     state: 'waiting',
     text: isChanged ? `${say.changedText}\n${text}` : text,
-    fields: planFields(plan, words),
+    fields: [...dueFields(order), ...planFields(plan, words)],
     actions: [
       { id: 'confirm', label: actions.confirm, style: isDangerous ? 'danger' : 'primary', plan: hash },
       { id: 'cancel', label: actions.cancel },
     ],
   }
 
-  await askOnCard(pending, question, services)
+  await askOnCard(pending, message, services)
 }
 
 /** How many people besides the requester must approve: of several classes the strictest counts. */
@@ -131,7 +135,7 @@ function approvalQuestion(pending: PendingOrder, shown: Order, plan: ChangePlan,
     title: plan.title,
     state: 'waiting',
     text: approvalText(pending, shown, plan, services),
-    fields: planFields(plan, words),
+    fields: [...dueFields(shown), ...planFields(plan, words)],
     actions: [agreeButton('approve', actions.approve, pending), { id: 'reject', label: actions.reject }],
   } satisfies Message
 }

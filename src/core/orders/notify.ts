@@ -1,11 +1,13 @@
-import { CardStage, type Outbox } from '../cards/outbox.ts'
+import { type Card, CardStage, type Outbox } from '../cards/outbox.ts'
 import { describeRequest } from '../cards/request.ts'
 import type { DispatchServices } from '../events.ts'
 import { type Bilingual, fill } from '../language.ts'
-import type { Message, Target } from '../message.ts'
+import { commandButton, type Message, type Target } from '../message.ts'
 import type { Identity } from '../roles.ts'
-import type { Order } from './order.ts'
+import type { Order, OrderedJob } from './order.ts'
 import { placeOf } from './rights.ts'
+import { formatDueTime } from './schedule.ts'
+import { scheduleTexts } from './schedule-texts.ts'
 
 const texts: Bilingual<{ approve: string; confirmAgain: string; failed: string }> = {
   en: {
@@ -85,11 +87,50 @@ export function notifyOfChangedPlan(order: Order, title: string, outbox: Outbox)
   return notify(order, { reason: `changed-${order.run}`, people: [order.requester], message }, outbox)
 }
 
+export function notifyOfDueQuestion(order: Order, title: string, outbox: Outbox): Promise<void> {
+  const message: Message = { title: fill(scheduleTexts[order.language].needsConfirmation, { title }), state: 'info' }
+  return notify(order, { reason: 'due', people: [order.requester], message }, outbox)
+}
+
+const dueNoteOf = ({ card }: Order): string => `n-${card}.due`
+
+/** The card of a scheduled job may be days old and far up in the channel, so a new message says what has become of it. */
+async function showDueNote(job: OrderedJob, message: Message, stage: number, outbox: Outbox): Promise<void> {
+  const { id, target, thread, language, dueAtMs } = job
+  if (dueAtMs === undefined) return
+
+  const { wasScheduled, showJob } = scheduleTexts[language]
+  const sentences = [message.text, fill(wasScheduled, { time: formatDueTime(dueAtMs, job) })]
+  const note: Message = {
+    ...message,
+    text: sentences.filter(Boolean).join('\n'),
+    request: describeRequest(job),
+    actions: [commandButton(`job show ${id}`, showJob)],
+  }
+
+  const card: Card = { key: dueNoteOf(job), target, language, message: note, order: stage }
+  if (thread !== undefined) {
+    card.thread = thread
+    note.thread = thread
+  }
+  await outbox.put(card)
+}
+
+/** Says that a scheduled job has started. It does nothing for any other. */
+export function announceDueStart(job: OrderedJob, outbox: Outbox): Promise<void> {
+  const title = fill(scheduleTexts[job.language].startedTitle, { title: job.title })
+  return showDueNote(job, { title, state: 'info' }, CardStage.running, outbox)
+}
+
 /** Notifies the requester of the result that the card of their job shows. */
-export function notifyOfResult(order: Order, { title, state, error }: Message, outbox: Outbox): Promise<void> {
+export async function notifyOfResult(job: OrderedJob, { title, state, error }: Message, outbox: Outbox): Promise<void> {
   const message: Message = { title, state }
-  if (state === 'failed') message.title = fill(texts[order.language].failed, { title })
+  if (state === 'failed') message.title = fill(texts[job.language].failed, { title })
   if (error) message.text = error.says
 
-  return notify(order, { reason: `ended-${order.run ?? 0}`, people: [order.requester], message }, outbox)
+  await showDueNote(job, message, CardStage.final, outbox)
+
+  const newestCard = job.dueAtMs === undefined ? job.card : dueNoteOf(job)
+  const notification = { reason: `ended-${job.run ?? 0}`, people: [job.requester], message }
+  await notify({ ...job, thread: job.thread ?? newestCard }, notification, outbox)
 }

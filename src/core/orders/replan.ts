@@ -6,13 +6,15 @@ import { guestsOfJob, pinGuest } from '../guests/order-guests.ts'
 import type { Jobs } from '../services.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
 import { askToConfirm } from './approvals.ts'
+import { askWhenDue, type DueJob, findObstacle, hasAsked, hasDueTime, pointToQuestion, type RunHistory } from './due.ts'
 import { startJob } from './execute.ts'
 import { notifyOfChangedPlan } from './notify.ts'
 import type { Order, OrderedJob } from './order.ts'
 import { planOrder } from './planning.ts'
+import { dueFields } from './schedule.ts'
 
-/** What a plan decides about a job. */
-export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows'>
+/** What a plan decides about a job. One with a time is also dated anew. */
+export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows'> & Partial<Pick<OrderedJob, 'node' | 'since'>>
 
 /**
  * `go`: the job may run, as it is planned now. `replaced`: another job runs instead, or people are asked again. `answered`: the
@@ -23,6 +25,7 @@ export type Replanned = { kind: 'go'; job: PlannedJob } | { kind: 'replaced' } |
 /**
  * Plans a job again when it holds its locks, right before its first change: others may have changed the cluster since. What
  * somebody has confirmed or approved is done only as they saw it; if the plan differs by now, they are asked again.
+ * A job with a time asks then even if it needed no confirmation, and also if it is late.
  * @param mayGoOn throws if the job was cancelled or lost meanwhile; called before people are asked or another job starts
  * @throws Refused as the command does
  */
@@ -30,10 +33,16 @@ export async function replan(
   job: OrderedJob,
   allServices: DispatchServices,
   mayGoOn: () => Promise<void>,
+  history: RunHistory = 'complete',
 ): Promise<Replanned> {
   const services = { ...allServices, jobs: withoutJob(allServices.jobs, job.id) }
   const entry = services.catalogue.get(job.path)
   if (job.plan === undefined || !entry || entry.command.isPlannedOnce) return { kind: 'go', job }
+
+  if (hasDueTime(job) && (await hasAsked(job, services))) {
+    await pointToQuestion(job, services)
+    return { kind: 'replaced' }
+  }
 
   const seen = guestsOfJob(job, services.catalogue.worker(job.worker)!)
   await requireSameGuests(services.clusters.get(job.cluster), seen)
@@ -43,6 +52,15 @@ export async function replan(
   if (plan.kind === 'act') throw new Error(`${job.path} plans no job any more`)
 
   const nextOrder = orderAgain(job)
+  if (hasDueTime(job)) {
+    const obstacle = findObstacle(job, plan, history, services)
+    if (!obstacle) return { kind: 'go', job: await dateDueJob(job, plan, services) }
+
+    await mayGoOn()
+    await askWhenDue(job, { order: nextOrder, plan, obstacle }, services)
+    return { kind: 'replaced' }
+  }
+
   const hasChanged = !isAgreedPlan(plan, job.plan, job, services)
   const needsConfirmation = approvalClasses(entry.command, plan).length > 0
   if (hasChanged && needsConfirmation) {
@@ -58,10 +76,21 @@ export async function replan(
     return { kind: 'replaced' }
   }
 
+  return { kind: 'go', job: applyPlan(job, plan, services) }
+}
+
+function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): PlannedJob {
   const words = services.words[job.language]
   const decisions = job.shows.filter(({ name }) => name === words.say.decision)
-  const shows = [...planFields(plan, words), ...decisions]
-  return { kind: 'go', job: { payload: plan.job.payload, title: plan.running ?? plan.title, shows } }
+  const shows = [...dueFields(job), ...planFields(plan, words), ...decisions]
+  return { payload: plan.job.payload, title: plan.running ?? plan.title, shows }
+}
+
+/** The node's clock may have been set since the order, so the due time is converted to it again. */
+async function dateDueJob(job: DueJob, plan: RunPlan, services: DispatchServices): Promise<PlannedJob> {
+  const nodeNowSeconds = await services.clusters.get(job.cluster).nodeTime(plan.node)
+  const since = nodeNowSeconds - (services.now() - job.dueAtMs) / 1000
+  return { ...applyPlan(job, plan, services), node: plan.node, since }
 }
 
 /** The bot removes the question that started a job after it has queued the job, so that can happen at any moment here. */
@@ -85,9 +114,11 @@ const withoutJob = (jobs: Jobs, hiddenId: string): Jobs => ({
   retry: (id, by, once) => jobs.retry(id, by, once),
 })
 
-/** The order of a job, for its next job. */
+/** The order of a job, for its next job, which does not wait for a time. */
 function orderAgain({ id: _id, worker: _worker, payload: _payload, plan: _plan, ...job }: OrderedJob): Order {
   const {
+    dueAtMs: _dueAtMs,
+    essentials: _essentials,
     role: _role,
     title: _title,
     shows: _shows,

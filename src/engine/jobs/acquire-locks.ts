@@ -1,7 +1,7 @@
 import type { Catalogue } from '../../core/catalogue.ts'
 import type { JobService } from './job-service.ts'
 import type { Locks } from './locks.ts'
-import type { JobRecord, Runs } from './runs.ts'
+import { type JobRecord, type Runs, readyAtOf } from './runs.ts'
 
 interface Parts {
   catalogue: Catalogue
@@ -42,11 +42,12 @@ async function sharesLocks(holder: string, { worker }: JobRecord, { catalogue, r
 }
 
 /** Returns the job that holds the lock or is first in line, if that is another one. */
-async function acquireLock(lock: string, { id, createdAt }: JobRecord, parts: Parts): Promise<string | undefined> {
+async function acquireLock(lock: string, record: JobRecord, parts: Parts): Promise<string | undefined> {
+  const { id } = record
   const { locks } = parts
   for (;;) {
     // Redis runs the commands of a connection in order, so both take one round trip.
-    const [, isAcquired] = await Promise.all([locks.joinLine(lock, id, createdAt), locks.acquire(lock, id)])
+    const [, isAcquired] = await Promise.all([locks.joinLine(lock, id, readyAtOf(record)), locks.acquire(lock, id)])
     if (isAcquired) return undefined
 
     const holder = (await locks.holderOf(lock)) ?? (await locks.firstInLine(lock))

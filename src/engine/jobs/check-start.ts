@@ -1,7 +1,7 @@
 import { Cancelled, Refused } from '../../core/errors.ts'
 import { begunOrderLivesMs, orderLivesMs } from './ended-jobs.ts'
 import type { Run } from './run.ts'
-import type { JobRecord, Runs } from './runs.ts'
+import { type JobRecord, type Runs, readyAtOf } from './runs.ts'
 
 /** A job that was started five times in a row without any progress crashes its worker; it is ended. */
 const startsAllowed = 5
@@ -37,15 +37,16 @@ export async function checkStart(run: Run, parts: Parts): Promise<void> {
 }
 
 /** An order is valid for a day, or for a week once it has caused a task. */
-async function checkAge(
-  { id, createdAt, startBy = Infinity }: JobRecord,
-  { runs, now }: Parts,
-): Promise<Refused | undefined> {
+async function checkAge(record: JobRecord, { runs, now }: Parts): Promise<Refused | undefined> {
+  const { id, dueAtMs, startBy = Infinity } = record
   const hasMissedStart = now() > startBy && !(await runs.hasBegun(id))
   if (hasMissedStart) return new Refused('too-late', { job: id })
 
-  const ageMs = now() - createdAt
+  const ageMs = now() - readyAtOf(record)
   if (ageMs <= orderLivesMs) return undefined
+
+  // A scheduled job that is late asks when it is planned again.
+  if (dueAtMs !== undefined && !(await runs.hasBegun(id))) return undefined
 
   const hasTask = (await runs.upids(id)).length > 0
   const limitMs = hasTask ? begunOrderLivesMs : orderLivesMs

@@ -135,9 +135,12 @@ const longJobMs = 60_000
 /** Whether the requester must be told of this state, which the card alone shows only to somebody who is watching. */
 function isWorthNotifying({ name }: JobState, record: JobRecord, nowMs: number, cancelledBy?: Identity): boolean {
   if (name === 'failed') return true
-  if (name === 'cancelled') return cancelledBy !== record.requester
+  if (name === 'cancelled') return cancelledBy !== record.requester || record.dueAtMs !== undefined
 
-  // Nobody waits for a job that a schedule has started.
+  const hasSucceeded = name === 'ok' || name === 'warning'
+  if (record.dueAtMs !== undefined) return hasSucceeded
+
+  // Nobody waits for a job that a drill schedule has started.
   const isOrderedByPerson = record.plan !== undefined
-  return (name === 'ok' || name === 'warning') && isOrderedByPerson && nowMs - record.createdAt >= longJobMs
+  return hasSucceeded && isOrderedByPerson && nowMs - record.createdAt >= longJobMs
 }

@@ -2,7 +2,10 @@ import { type Job, UnrecoverableError, WaitingError, type Worker } from 'bullmq'
 import type { Catalogue } from '../../core/catalogue.ts'
 import { Cancelled, LostJob, Refused, Unavailable } from '../../core/errors.ts'
 import { isForRoot } from '../../core/needs.ts'
+import type { RunHistory } from '../../core/orders/due.ts'
+import { announceDueStart } from '../../core/orders/notify.ts'
 import type { Replanned } from '../../core/orders/replan.ts'
+import { isBeforeDue, isLate } from '../../core/orders/schedule.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
 import { postpone, repeatAfterReconnect, startQueueWorker } from '../store/queues.ts'
@@ -19,7 +22,7 @@ import { type JobEvent, transition } from './job-state.ts'
 import type { Locks } from './locks.ts'
 import { Run } from './run.ts'
 import type { RunPorts } from './run-options.ts'
-import type { JobRecord, StoredRun } from './runs.ts'
+import { type JobRecord, readyAtOf, type StoredRun } from './runs.ts'
 import type { RedisTaskBoard } from './task-board.ts'
 
 export interface JobRunnerOptions {
@@ -37,7 +40,7 @@ export interface JobRunnerOptions {
   /** Undefined if the requester may still run this job. */
   whyNotAllowed(record: JobRecord): Promise<Refused | undefined>
   /** Plans a job again, right before its first change. Absent: it runs as it was ordered. */
-  replan?(record: JobRecord, mayGoOn: () => Promise<void>): Promise<Replanned>
+  replan?(record: JobRecord, mayGoOn: () => Promise<void>, history: RunHistory): Promise<Replanned>
   /** Logs a bug and returns the id under which the log has it. */
   report(error: unknown, about: Record<string, unknown>): string
   log: { info(about: object, text: string): void; error(about: object, text: string): void }
@@ -160,6 +163,11 @@ export class JobRunner {
     }
     if (stored.hasEnded) return undefined
 
+    // A job that was woken before its time goes on waiting, unless that was to cancel it.
+    const isEarly = isBeforeDue(record, ports.now()) && (await ports.runs.read(id, 'cancel')) === undefined
+    if (isEarly) return postpone(job, token, readyAtOf(record) - ports.now())
+    await ports.runs.unschedule(record, ports.now())
+
     const worker = catalogue.worker(record.worker)
     if (!worker) return this.#leaveToNewerVersion(record, job, token)
 
@@ -244,6 +252,7 @@ export class JobRunner {
       if (planned.type !== 'may-run') return planned
 
       await run.audit('started')
+      await announceDueStart(record, this.#options.ports.outbox)
       const outcome = await run.work(attempt)
       await run.requireOwner()
       return { type: 'finished', outcome }
@@ -277,14 +286,13 @@ export class JobRunner {
 
   /** Plans a job again before its first change. One that is continued after a crash keeps the plan that it has. */
   async #planAgain(run: Run): Promise<JobEvent | { type: 'may-run' }> {
-    const keepsPlan = (await run.keepsPlanAfterLoss()) || run.hasBegun || (await run.canResume())
-    if (keepsPlan) return { type: 'may-run' }
+    if (await this.#keepsPlan(run)) return { type: 'may-run' }
 
     const mayGoOn = async () => {
       run.signal.throwIfAborted()
       await run.requireOwner()
     }
-    const planned = await this.#options.replan?.(run.record, mayGoOn)
+    const planned = await this.#options.replan?.(run.record, mayGoOn, run.mayHaveLostSteps ? 'lossy' : 'complete')
 
     if (planned?.kind === 'go') {
       // Storing the plan checks that this process still owns the job.
@@ -297,6 +305,20 @@ export class JobRunner {
     if (planned?.kind === 'replaced') return { type: 'plan-changed' }
     if (planned?.kind === 'answered') return { type: 'answered', answer: planned.answer }
     return { type: 'may-run' }
+  }
+
+  async #keepsPlan(run: Run): Promise<boolean> {
+    const { record } = run
+
+    // A scheduled job that has only read so far must not make its first change hours after its time.
+    if (isLate(record, this.#options.ports.now())) {
+      return (await this.#mayHaveActed(record.id)) || (await run.mustRestore())
+    }
+
+    // A scheduled job asks if its new plan differs, so a change that it has made before a loss is not added again.
+    if (record.dueAtMs !== undefined && record.isCumulative) return run.hasBegun
+
+    return (await run.keepsPlanAfterLoss()) || run.hasBegun || (await run.canResume())
   }
 
   /**

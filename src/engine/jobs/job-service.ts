@@ -5,11 +5,13 @@ import { approvalClasses } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
 import { fill } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
+import { notifyOfResult } from '../../core/orders/notify.ts'
 import type { Enqueue } from '../../core/orders/order.ts'
+import { describeQueuedJob, isBeforeDue, withoutDueField } from '../../core/orders/schedule.ts'
 import type { Words } from '../../core/ports.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
-import type { Jobs } from '../../core/services.ts'
+import type { JobFilter, Jobs } from '../../core/services.ts'
 import { type JobView, mustRestore } from '../../core/worker.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
@@ -17,7 +19,7 @@ import type { Redis } from '../store/redis.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import { attemptsAllowed } from './job-state.ts'
 import type { Locks } from './locks.ts'
-import { firstJobOf, type JobRecord, jobCard, type Runs } from './runs.ts'
+import { firstJobOf, type JobRecord, jobCard, type Runs, readyAtOf, type View } from './runs.ts'
 
 export const jobsQueue = 'jobs'
 
@@ -72,9 +74,17 @@ export class JobService implements Jobs {
   }
 
   async #addToQueue(record: JobRecord): Promise<void> {
-    for (const lock of this.lockNames(record)) await this.#options.locks.joinLine(lock, record.id, record.createdAt)
-    await this.queue.add(record.worker, {}, { jobId: record.id })
-    this.#track(record.id, { revision: 0 })
+    const { locks, now } = this.#options
+    const { id, worker } = record
+
+    if (isBeforeDue(record, now())) {
+      // It takes its place in the lines for its locks only when it is due.
+      await this.queue.add(worker, {}, { jobId: id, delay: Math.max(0, readyAtOf(record) - now()) })
+    } else {
+      for (const lock of this.lockNames(record)) await locks.joinLine(lock, id, readyAtOf(record))
+      await this.queue.add(worker, {}, { jobId: id })
+    }
+    this.#track(id, { revision: 0 })
   }
 
   /** Undefined if no worker will get the job, although it has neither ended nor been cancelled. */
@@ -104,7 +114,9 @@ export class JobService implements Jobs {
     }
   }
 
-  async list(filter: { cluster?: string; live?: boolean; most: number }): Promise<JobView[]> {
+  async list(filter: JobFilter): Promise<JobView[]> {
+    if (filter.scheduled) return this.#listScheduled(filter)
+
     const views: JobView[] = []
     for (const id of await this.#options.runs.ids(filter.live ? 500 : filter.most * 4)) {
       const view = await this.get(id)
@@ -117,19 +129,33 @@ export class JobService implements Jobs {
     return views
   }
 
+  /** No worker has taken these jobs, so their records say everything. */
+  async #listScheduled({ cluster, most }: JobFilter): Promise<JobView[]> {
+    const records = await this.#options.runs.scheduled()
+    return records
+      .filter((record) => cluster === undefined || record.cluster === cluster)
+      .slice(0, most)
+      .map((record) => this.#describe(record, { state: 'queued' }))
+  }
+
   async get(id: string): Promise<JobView | undefined> {
     const { runs } = this.#options
     const record = await runs.record(id)
     if (!record) return undefined
 
-    const view = await runs.view(id)
-    const locks = await Promise.all(this.lockNames(record).map((name) => this.#describeLock(name)))
-    const upids = await runs.upids(id)
+    const job = this.#describe(record, await runs.view(id))
+    const needsLocks = job.endedAt === undefined && !job.isScheduled
+    if (needsLocks) job.locks = await Promise.all(this.lockNames(record).map((name) => this.#describeLock(name)))
+    job.upids = await runs.upids(id)
+    return job
+  }
 
-    const { worker, title, cluster, requester, within, createdAt } = record
-    const job: JobView = { id, worker, title, cluster, requester, createdAt, ...view, upids, locks }
+  #describe(record: JobRecord, view: View): JobView {
+    const { id, worker, title, cluster, requester, within, createdAt, dueAtMs } = record
+    const job: JobView = { id, worker, title, cluster, requester, createdAt, ...view, upids: [], locks: [] }
     if (within !== undefined) job.within = within
-    if (view.endedAt !== undefined) job.locks = []
+    if (dueAtMs !== undefined) job.dueAtMs = dueAtMs
+    if (view.state === 'queued' && isBeforeDue(record, this.#options.now())) job.isScheduled = true
     return job
   }
 
@@ -215,15 +241,21 @@ export class JobService implements Jobs {
   async #endWithoutRun(record: JobRecord, by: Identity): Promise<void> {
     const words = this.#options.words[record.language]
     await this.releaseLocks(record)
+    await this.#options.runs.unschedule(record, this.#options.now())
     await this.#options.runs.setView(record.id, { state: 'cancelled', endedAt: this.#options.now() })
     await this.#options.ended?.add(record.id, 'cancelled')
 
-    await this.#show(record, CardStage.final, {
+    const message: Message = {
       title: fill(words.say.droppedTitle, { title: record.title }),
       state: 'warning',
       text: `${fill(words.say.stopped, { who: this.#options.nameOf(by) })} ${words.say.takenFromQueue}`,
       fields: record.shows,
-    })
+    }
+    await this.#show(record, CardStage.final, message)
+
+    // Its requester relies on a scheduled job without looking at its card.
+    const isSurprise = record.dueAtMs !== undefined && by !== record.requester
+    if (isSurprise) await notifyOfResult(record, message, this.#options.outbox)
   }
 
   /** Starts a delayed job now, for example because the lock that it waits for is free. */
@@ -234,13 +266,15 @@ export class JobService implements Jobs {
   }
 
   async retry(id: string, by: Identity, once?: string): Promise<{ id: string } | undefined> {
-    const { runs } = this.#options
+    const { runs, words, now } = this.#options
     const record = await this.#findNewestRun(id)
     if (!record) return undefined
 
     const { state } = await runs.view(record.id)
     if (state !== 'failed' && state !== 'cancelled') return undefined
-    if (this.#needsNewDecision(record)) throw new Refused('decide-again', { line: record.line })
+    // Whoever retries a scheduled job that was called off may mean its time as well as now.
+    const wasCalledOff = record.dueAtMs !== undefined && state === 'cancelled'
+    if (wasCalledOff || this.#needsNewDecision(record)) throw new Refused('decide-again', { line: record.line })
 
     const next = this.#createNextRun(record, by)
     const { cluster, path, target, card, line } = record
@@ -248,12 +282,7 @@ export class JobService implements Jobs {
     if (isRepeatedRequest) return { id: record.id }
 
     await this.#options.audit({ kind: 'retried', who: by, target, cluster, card, path, line, job: next.id })
-    await this.#show(next, CardStage.queued, {
-      title: record.title,
-      state: 'queued',
-      fields: next.shows,
-      actions: [{ id: 'cancel', label: this.#options.words[record.language].actions.cancel }],
-    })
+    await this.#show(next, CardStage.queued, describeQueuedJob(next, words[record.language], now()))
     await this.enqueue(next)
     return { id: next.id }
   }
@@ -278,13 +307,14 @@ export class JobService implements Jobs {
   #createNextRun(record: JobRecord, by: Identity): JobRecord {
     const { decision, retriedBy } = this.#options.words[record.language].say
     const requesterName = this.#options.nameOf(by)
-    const shows = record.shows.filter(({ name }) => name !== decision)
+    const shows = withoutDueField(record).filter(({ name }) => name !== decision)
     shows.push({ name: decision, value: fill(retriedBy, { who: requesterName }) })
 
     // Two clicks at the same time make the same id, and so one job.
     const run = (record.run ?? 0) + 1
     const id = `${firstJobOf(record.id)}-r${run}`
-    return { ...record, shows, id, run, requester: by, requesterName, createdAt: this.#options.now() }
+    const { dueAtMs: _dueAtMs, ...withoutTime } = record
+    return { ...withoutTime, shows, id, run, requester: by, requesterName, createdAt: this.#options.now() }
   }
 
   async #show(record: JobRecord, order: number, message: Message): Promise<void> {

@@ -13,9 +13,12 @@ import type { Seal } from '../store/seal.ts'
 
 /** A job as it was ordered. It is signed and never changes. */
 export interface JobRecord extends OrderedJob {
-  /** Milliseconds. Jobs get locks in this order. */
+  /** Milliseconds. */
   createdAt: number
 }
+
+/** From when on a job may run, in milliseconds. Jobs get locks in this order. */
+export const readyAtOf = ({ createdAt, dueAtMs = 0 }: JobRecord): number => Math.max(createdAt, dueAtMs)
 
 /** The id of the order's first job; see `jobIdOf`. */
 export const firstJobOf = (id: string): string => id.replace(/-r\d+$/, '')
@@ -54,7 +57,7 @@ const keepJobs = 5000
 
 /**
  * Does nothing if the job exists.
- * KEYS run index cardJob; ARGV record createdAt id keepJobs keepForSeconds runPrefix
+ * KEYS run index cardJob; ARGV record readyAt id keepJobs keepForSeconds runPrefix
  */
 const createScript = `
 if redis.call('HSETNX', KEYS[1], 'record', ARGV[1]) == 0 then return 0 end
@@ -70,6 +73,10 @@ for _, id in ipairs(redis.call('ZRANGE', KEYS[2], 0, -1 - ARGV[4])) do
   end
 end
 return 1`
+
+/** KEYS scheduled index; ARGV id now */
+const unscheduleScript = `
+if redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then redis.call('ZADD', KEYS[2], 'NX', ARGV[2], ARGV[1]) end`
 
 /** KEYS run bullLock; ARGV view hasEnded token. Returns 0 if a token was given that no longer owns the job. */
 const viewScript = `
@@ -134,21 +141,24 @@ export class Runs {
   #run = (id: string) => `${this.prefix}:run:${id}`
   #bullLock = (id: string) => `${this.prefix}:jobs:${id}:lock`
   #index = () => `${this.prefix}:runs`
+  /** Jobs that wait for their time have an index of their own, so that a thousand of them hide no job that runs. */
+  #scheduled = () => `${this.prefix}:runs-scheduled`
   #cardJob = (card: string) => `${this.prefix}:card-job:${card}`
 
   /** False if the job exists already; then nothing changes. */
   async create(record: JobRecord): Promise<boolean> {
+    const waitSeconds = Math.ceil((readyAtOf(record) - record.createdAt) / 1000)
     const created = await this.redis.eval(
       createScript,
       3,
       this.#run(record.id),
-      this.#index(),
+      record.dueAtMs === undefined ? this.#index() : this.#scheduled(),
       this.#cardJob(record.card),
       this.#seal.wrap('record', record.id, record),
-      record.createdAt,
+      readyAtOf(record),
       record.id,
       keepJobs,
-      keepForSeconds,
+      keepForSeconds + waitSeconds,
       this.#run(''),
     )
     this.#track(record.id, { revision: 0 })
@@ -204,7 +214,19 @@ export class Runs {
     return id !== null && (await this.record(id))?.card === card ? id : undefined
   }
 
-  /** Newest first. */
+  /** The jobs that wait for their time, soonest first. */
+  async scheduled(): Promise<JobRecord[]> {
+    const ids = await this.redis.zrange(this.#scheduled(), '0', '-1')
+    const records = await Promise.all(ids.map((id) => this.record(id)))
+    return records.filter((record) => record !== undefined)
+  }
+
+  /** Lists a job that is due or cancelled with the others, as the newest. */
+  async unschedule({ id, dueAtMs }: JobRecord, nowMs: number): Promise<void> {
+    if (dueAtMs !== undefined) await this.redis.eval(unscheduleScript, 2, this.#scheduled(), this.#index(), id, nowMs)
+  }
+
+  /** Newest first, without the jobs that wait for their time. */
   async ids(most: number): Promise<string[]> {
     return this.redis.zrevrange(this.#index(), 0, most - 1)
   }

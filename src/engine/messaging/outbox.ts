@@ -23,7 +23,7 @@ export interface StoredCard extends Card {
   attached: boolean
 }
 
-/** Since its last change. Buttons of older cards do nothing. */
+/** Since its last change, or since its `neededAtMs`. Buttons of older cards do nothing. */
 const keepForSeconds = 14 * 24 * 3600
 
 /**
@@ -40,10 +40,13 @@ if redis.call('HGET', KEYS[1], 'sealed') == ARGV[2] then
 end
 redis.call('HSET', KEYS[1], 'sealed', ARGV[2], 'order', ARGV[3])
 local version = redis.call('HINCRBY', KEYS[1], 'version', 1)
-redis.call('EXPIRE', KEYS[1], ARGV[5])
+if redis.call('TTL', KEYS[1]) < tonumber(ARGV[5]) then redis.call('EXPIRE', KEYS[1], ARGV[5]) end
 redis.call('ZADD', KEYS[2], 'NX', redis.call('INCR', KEYS[4]), ARGV[1])
 redis.call('SADD', KEYS[3], ARGV[4])
 return {'stored', version}`
+
+/** KEYS card; ARGV seconds. Redis 6.2 has no EXPIRE that only extends. */
+const keepScript = `if redis.call('TTL', KEYS[1]) < tonumber(ARGV[1]) then redis.call('EXPIRE', KEYS[1], ARGV[1]) end`
 
 /**
  * KEYS card lane; ARGV key version posted. The card leaves its lane unless a newer state was stored meanwhile. A forged
@@ -104,7 +107,14 @@ export class CardStore {
   async put(card: Card): Promise<{ stored: boolean; lane?: string }> {
     const lane = laneOf(card)
     const platform = platformOf(card.target)
-    const { key, order, ...shown } = card
+    const { key, order, neededAtMs = 0, ...shown } = card
+
+    const waitSeconds = Math.max(0, Math.ceil((neededAtMs - Date.now()) / 1000))
+    const keepSeconds = keepForSeconds + waitSeconds
+    if (waitSeconds > 0 && card.thread !== undefined) {
+      await this.#redis.eval(keepScript, 1, this.#card(card.thread), keepSeconds)
+    }
+
     const reply = await this.#redis.eval(
       putScript,
       4,
@@ -116,7 +126,7 @@ export class CardStore {
       this.#seal.wrap('card', key, shown),
       order,
       lane,
-      keepForSeconds,
+      keepSeconds,
     )
     const [result, version] = reply as ['outdated' | 'unchanged' | 'stored', number]
     if (result !== 'stored') return { stored: result === 'unchanged' }

@@ -1,0 +1,81 @@
+/** Decides whether a scheduled job that is due runs as it was agreed, and asks its requester if it does not. */
+import { showChange } from '../cards/order-card.ts'
+import { CardStage } from '../cards/outbox.ts'
+import { describeRequest } from '../cards/request.ts'
+import type { RunPlan } from '../command.ts'
+import type { DispatchServices } from '../events.ts'
+import { fill } from '../language.ts'
+import { moment } from '../time.ts'
+import { hashEssentials, isAgreedPlan } from './agreed-plan.ts'
+import { approvalsNeeded, askToConfirm, mayDecideAlone } from './approvals.ts'
+import { notifyOfDueQuestion } from './notify.ts'
+import type { Order, OrderedJob } from './order.ts'
+import { auditOrder } from './planning.ts'
+import { formatDueTime, isLate, maxLateMinutes } from './schedule.ts'
+import { scheduleTexts } from './schedule-texts.ts'
+
+/** A question from Friday night can still be answered on Monday. */
+const answerWithinMs = 72 * 3600_000
+
+export type DueJob = OrderedJob & { dueAtMs: number }
+
+export const hasDueTime = (job: OrderedJob): job is DueJob => job.dueAtMs !== undefined
+
+/** `lossy`: Redis may have lost data since the job was due, and with it the record of a run. */
+export type RunHistory = 'complete' | 'lossy'
+
+type Obstacle = keyof typeof scheduleTexts.en.obstacles
+
+/** Why people must decide again before this job runs. Undefined if they need not. */
+export function findObstacle(
+  job: DueJob,
+  plan: RunPlan,
+  history: RunHistory,
+  services: DispatchServices,
+): Obstacle | undefined {
+  if (isLate(job, services.now())) return history === 'lossy' ? 'late-after-loss' : 'late'
+
+  const hasSameEssentials = job.essentials !== undefined && job.essentials === hashEssentials(plan, services)
+  if (!hasSameEssentials && !isAgreedPlan(plan, job.plan, job, services)) return 'changed'
+
+  const lacksApprovals = approvalsNeeded(job, plan, services) > job.approvedBy.length
+  const isDecidedAlone = job.isConfirmed && mayDecideAlone(job, services)
+  return lacksApprovals && !isDecidedAlone ? 'approvals' : undefined
+}
+
+/** The question gets a card of its own, because nobody looks at one from days ago. */
+const questionCardOf = ({ card }: Order, { hash }: DispatchServices): string => `c-${hash([card, 'due'])}`
+
+/** Whether the job has asked before a crash. Then only the answer may run it, whatever the plan is by now. */
+export const hasAsked = async (job: DueJob, services: DispatchServices): Promise<boolean> =>
+  (await services.outbox.find(questionCardOf(job, services))) !== undefined
+
+/**
+ * Asks the requester whether to do now what was scheduled.
+ * @param order the job's order without its time
+ */
+export async function askWhenDue(
+  job: DueJob,
+  { order, plan, obstacle }: { order: Order; plan: RunPlan; obstacle: Obstacle },
+  services: DispatchServices,
+): Promise<void> {
+  const texts = scheduleTexts[job.language]
+  const nowMs = services.now()
+  const asked: Order = { ...order, card: questionCardOf(job, services), run: 0, askedAt: nowMs }
+  const expiresAt = nowMs + answerWithinMs
+
+  const reason = fill(texts.obstacles[obstacle], { time: formatDueTime(job.dueAtMs, job), minutes: maxLateMinutes })
+  const offer = fill(texts.confirmNow, { asker: describeRequest(job).by, until: moment(expiresAt, job) })
+
+  await auditOrder('asked', asked, services, { changePlan: plan })
+  await askToConfirm(asked, plan, services, { question: { text: `${reason}\n${offer}`, expiresAt } })
+  await pointToQuestion(job, services)
+}
+
+/** Closes the card of the job, and notifies its requester of the question. */
+export async function pointToQuestion(job: DueJob, services: DispatchServices): Promise<void> {
+  const { notRunTitle, askedAgain } = scheduleTexts[job.language]
+  const title = fill(notRunTitle, { title: job.title })
+  await showChange(job, { title, state: 'warning', text: askedAgain, job: job.id }, CardStage.final, services)
+  await notifyOfDueQuestion({ ...job, card: questionCardOf(job, services) }, job.title, services.outbox)
+}
