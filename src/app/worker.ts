@@ -162,7 +162,7 @@ export async function runWorker(
     },
     proxmox: (cluster) => writers.get(cluster),
     board: (cluster) => tasks.boards.get(cluster)!,
-    replan: (record, mayGoOn) => replan(record, planning.services, mayGoOn),
+    replan: (record, mayGoOn, history) => replan(record, planning.services, mayGoOn, history),
     whyNotAllowed: (record) => stillAllowed({ ...runtime, proxmox: writers }, record),
     report: runtime.report,
     log: runtime.log,

@@ -78,6 +78,8 @@ export interface RunPlan {
   state: unknown
   /** Earlier values of `state` that only had more warnings. People who agreed to one of these are not asked again. */
   riskierStates?: readonly unknown[]
+  /** The payload and `state` without what changes by itself over days. A scheduled job runs if these are the same when it is due. */
+  essentials?: unknown
   /** What this plan risks beyond its command's risk. It adds to what is asked of people, and never takes away. */
   risk?: Risk
   /** A class of approvals that this plan needs although its command does not always. */
@@ -148,6 +150,8 @@ export interface PlanContext<A, E extends CommandWords> {
   channel: string
   /** The card in whose thread it was typed. */
   thread?: string | undefined
+  /** The job will run later, so the cluster need not be ready for it yet. It is planned again then. */
+  isForLater?: boolean
   /** The command as it was found: `ct start` runs the file of `vm start`. */
   path: string
   /** The command's own words in the asker's language. */

@@ -2,10 +2,19 @@ import type { Language } from './language.ts'
 import type { Identity } from './roles.ts'
 import type { JobView } from './worker.ts'
 
+export interface JobFilter {
+  cluster?: string
+  /** Only those that are queued or running. */
+  live?: boolean
+  /** Only those that wait for their time, soonest first. No other list has them. */
+  scheduled?: boolean
+  most: number
+}
+
 /** Jobs as commands see them. */
 export interface Jobs {
   /** Newest first. */
-  list(filter: { cluster?: string; live?: boolean; most: number }): Promise<JobView[]>
+  list(filter: JobFilter): Promise<JobView[]>
   get(id: string): Promise<JobView | undefined>
   /** The newest job that this card shows. */
   ofCard(card: string): Promise<JobView | undefined>

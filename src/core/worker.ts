@@ -276,6 +276,10 @@ export interface JobView {
   within?: Within
   /** Milliseconds since the epoch, our own clock. */
   createdAt: number
+  /** The time that it was scheduled for. */
+  dueAtMs?: number
+  /** That time is still to come. Its state is `queued`. */
+  isScheduled?: true
   endedAt?: number
   upids: string[]
 }

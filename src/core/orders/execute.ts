@@ -17,11 +17,13 @@ import { bindToSeenGuests, readPlannedGuests } from '../guests/order-guests.ts'
 import type { Locale } from '../language.ts'
 import type { Field, Message } from '../message.ts'
 import { convertArguments, listMissingArguments } from '../parsing/parse.ts'
+import { hashEssentials } from './agreed-plan.ts'
 import { askToConfirm } from './approvals.ts'
 import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from './order.ts'
 import { auditOrder, planForReaders, planHash, withProgress } from './planning.ts'
 import { readOrder } from './read-order.ts'
 import { locateOrder } from './rights.ts'
+import { describeQueuedJob, dueFields } from './schedule.ts'
 import { refuseUnseenApproval } from './unseen-approval.ts'
 
 /**
@@ -72,7 +74,8 @@ export async function followPlan(
   // The name is looked up each time, because somebody else may go on with an order, such as an update that has stopped.
   const order = { ...planned, requesterName: services.access.nameOf(planned.requester) }
   if (plan.kind === 'answer') return showAnswer(order, { state: 'info', ...plan.answer }, services, form)
-  if (order.explain) return showAnswer(order, explainedCard(plan, services.words[order.language]), services, form)
+  if (order.explain)
+    return showAnswer(order, explainedCard(order, plan, services.words[order.language]), services, form)
 
   if (form && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
 
@@ -157,8 +160,7 @@ export async function startJob(
 
   // The card comes first: after a crash in between, the chat sends the line again and the job is queued then. In the opposite
   // order the card could be missing for good.
-  const cancel = { id: 'cancel', label: services.words[order.language].actions.cancel } as const
-  const card: Message = { title: job.title, state: 'queued', fields: job.shows, job: job.id, actions: [cancel] }
+  const card = describeQueuedJob(job, services.words[order.language], services.now())
   await showChange(order, card, CardStage.queued, services)
 
   await services.enqueue(job)
@@ -175,7 +177,7 @@ async function prepareJob(
   const nodeNowSeconds = await services.clusters.get(order.cluster).nodeTime(plan.node)
   const guests = await readPlannedGuests(order, plan.job, services)
 
-  const fields: Field[] = planFields(plan, services.words[order.language])
+  const fields: Field[] = [...dueFields(order), ...planFields(plan, services.words[order.language])]
   if (agreement) fields.push(agreementField(agreement, order, services))
 
   const job: OrderedJob = {
@@ -195,5 +197,9 @@ async function prepareJob(
   }
   if (plan.role !== undefined) job.role = plan.role
   if (agreement?.approvedIn !== undefined) job.approvedIn = agreement.approvedIn
-  return job
+  if (order.dueAtMs === undefined) return job
+
+  // Nothing that happens before its time is the job's own work, and its title must not say that it runs.
+  const since = nodeNowSeconds + (order.dueAtMs - services.now()) / 1000
+  return { ...job, title: plan.title, askedAt: order.dueAtMs, since, essentials: hashEssentials(plan, services) }
 }

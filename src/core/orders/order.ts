@@ -40,7 +40,7 @@ export interface Order {
   requesterName?: string
   /**
    * When the message arrived, in milliseconds. What a job has caused since then may be its own, also if the message is handled,
-   * and confirmed, again because Redis has lost what came after it.
+   * and confirmed, again because Redis has lost what came after it. A job with a time counts as asked for at that time.
    */
   askedAt: number
   /** The time that `at:` names, in milliseconds. Without one, its job is queued at once. */
@@ -107,6 +107,8 @@ export interface OrderedJob extends Order, Approved {
 
   /** The hash of the plan that it was ordered with, if a command has planned it. */
   plan?: string
+  /** For a job with a time: the hash of its plan's `essentials`, if it has any. */
+  essentials?: string | undefined
   /** Somebody had to confirm it. */
   isConfirmed?: boolean
   /** This is copied from its `RunPlan`. */

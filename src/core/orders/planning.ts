@@ -12,6 +12,7 @@ import { convertArguments } from '../parsing/parse.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import type { Order } from './order.ts'
 import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
+import { isBeforeDue } from './schedule.ts'
 
 /** After this time the card says that the cluster is being read. */
 const progressAfterMs = 1200
@@ -38,6 +39,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
       asker: { identity: order.requester, role, pools, language, tz: order.tz },
       channel: order.target,
       thread: order.thread,
+      isForLater: isBeforeDue(order, services.now()),
       path,
       say: (key, values) => fill(words?.[key] ?? `{${key}}`, values),
       services,

@@ -133,6 +133,7 @@ export const spanishKeys = wordsOf({
   running: 'en-ejecución',
   scalability: 'escalabilidad',
   schedule: 'programa',
+  scheduled: 'programados',
   search: 'buscar',
   seen: 'visto',
   server: 'servidor',

@@ -70,6 +70,11 @@ export class Run {
     return this.#options.hasBegun
   }
 
+  /** Redis may have lost data since the job was ordered, or since it was due. */
+  get mayHaveLostSteps(): boolean {
+    return this.#options.stored.lossAt !== undefined
+  }
+
   get signal(): AbortSignal {
     return this.#abort.signal
   }
