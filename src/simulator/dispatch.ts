@@ -110,7 +110,7 @@ async function findTargetNode(
 
   const node = clusterNodes(sim, entry).find((member) => member.name === name)
   if (!node) throw await notAMemberFault(sim, entry, name)
-  if (!reaches(entry, node)) throw await unreachableFault(sim, entry, node)
+  if (!reaches(entry, node) || node.isProxyStarting) throw await unreachableFault(sim, entry, node)
   if (node.lacksCertificate) throw untrustedFault()
   return node
 }
@@ -134,7 +134,8 @@ const untrustedFault = () => new PveFault(596, 'error:0A000086:SSL routines::cer
 const isNodeName = (name: string) => /^[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?$/.test(name)
 
 async function unreachableFault(sim: SimCluster, entry: SimNode, node: SimNode): Promise<PveFault> {
-  if (node.offBy === 'shutdown' && entry.network === 'up' && node.network === 'up') {
+  const isPortClosed = node.offBy === 'shutdown' || node.isProxyStarting
+  if (isPortClosed && entry.network === 'up' && node.network === 'up') {
     return new PveFault(595, 'Connection refused', { bare: true })
   }
   await sim.clock.pause(3)

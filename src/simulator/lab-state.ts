@@ -3,10 +3,12 @@ import { findProcess, formatSid, type GuestConfig } from './model/guests.ts'
 import { findBacking, isBlockedByStorage, isStorageOnNode, type StorageEntry } from './model/storages.ts'
 import { type ClusterConfig, isQuorate, isRunning, nodeByName, type SimCluster, type SimNode } from './model.ts'
 import type { TaskRecord } from './tasks.ts'
+import { measureUps, type UpsMeasures } from './ups/battery.ts'
 
 export interface LabState {
   scenario: string
   clock: { now: number; speed: number }
+  ups?: UpsMeasures | undefined
   /** Whether a node can still change the cluster. Single nodes always can. */
   quorate: boolean
   nodes: { name: string; power: string; network: string; online: boolean; votes: number }[]
@@ -43,6 +45,7 @@ export function labState(sim: SimCluster): LabState {
   return {
     scenario: sim.scenario,
     clock: { now: sim.clock.now(), speed: sim.clock.speed },
+    ups: sim.ups && measureUps(sim),
     quorate: sim.nodes.some((node) => isRunning(node) && isQuorate(sim, node)),
     nodes: sim.nodes.map((node) => ({
       name: node.name,

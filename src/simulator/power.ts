@@ -2,8 +2,8 @@
  * Power and network of simulated nodes: power loss, boot, shutdown and network cuts, and how corosync and pmxcfs react.
  * Durations are measured in test/recordings/trace-*.json.gz.
  */
+import { startGuestsAtBoot, stopGuestsAtShutdown } from './endpoints/guests/node-guests.ts'
 import { logMembershipChange } from './logs/corosync-messages.ts'
-import { guestEndMessages } from './logs/guest-messages.ts'
 import { updateJournal, writeLog } from './logs/journal.ts'
 import { LINK_DOWN, LINK_UP } from './logs/kernel-messages.ts'
 import {
@@ -15,14 +15,12 @@ import {
   type ShutdownCommand,
   type ShutdownOrigin,
 } from './logs/system-messages.ts'
-import type { GuestProcess } from './model/guests.ts'
-import { formatSid } from './model/guests.ts'
-import { isHaManaged } from './model/ha.ts'
 import { bootNewestKernel, endAbandonedDpkg } from './model/packages.ts'
 import type { SimCluster, SimNode } from './model.ts'
-import { clusterNodes, emit, isRunning, viewOf } from './model.ts'
+import { clusterNodes, emit, isQuorate, isRunning } from './model.ts'
 import { rememberGuests, rememberNode, rememberTasks } from './stats.ts'
-import { killTasks, startTask } from './tasks.ts'
+import { killTasks } from './tasks.ts'
+import { isUpsEmpty } from './ups/model.ts'
 
 const SECONDS = {
   /** Until the other nodes show a lost node as offline: corosync's token and consensus timeouts. */
@@ -33,8 +31,8 @@ const SECONDS = {
   /** A shutdown without guests, from the API call until the node is off. */
   halt: 14,
   reboot: 20,
-  /** Time limit for the shutdown of a guest. */
-  guestStop: 60,
+  /** pveproxy's unit waits up to 80 seconds for quorum. Measured once, on a node that stayed alone. */
+  proxyWithoutQuorum: 84,
 }
 
 /** Power loss: guests and tasks end at once, and other nodes notice it only by timeouts. */
@@ -51,6 +49,8 @@ function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
 
   node.power = 'off'
   node.offBy = cause
+  delete node.isProxyStarting
+  for (const vmid of node.processes.keys()) emit(sim, { kind: 'guest', node, vmid, change: 'lost-with-node' })
   node.processes.clear()
   endAbandonedDpkg(node)
   killTasks(sim, node)
@@ -60,6 +60,7 @@ function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
 /** A reset by the watchdog: like a power loss, but the node boots again. */
 export function resetNode(sim: SimCluster, node: SimNode) {
   logWatchdogExpiry({ sim, node })
+  emit(sim, { kind: 'watchdog-reset', node })
   cutPower(sim, node)
   powerOn(sim, node)
 }
@@ -84,7 +85,7 @@ function updateMembership(sim: SimCluster, node: SimNode) {
 }
 
 export function powerOn(sim: SimCluster, node: SimNode) {
-  if (node.power !== 'off') return
+  if (node.power !== 'off' || node.staysOff || isUpsEmpty(sim.ups)) return
 
   node.power = 'booting'
   delete node.offBy
@@ -103,11 +104,32 @@ export function powerOn(sim: SimCluster, node: SimNode) {
     logServicesStart({ sim, node }, sim.clock.now())
     if (node.config.corosync && node.network === 'cut') freeze(sim, node)
     node.isolated = node.config.corosync !== undefined
+    if (sim.proxyAwaitsQuorum) node.isProxyStarting = true
     emit(sim, { kind: 'power', node })
   })
   sim.clock.after(SECONDS.join, () => {
-    if (isStill('on')) updateMembership(sim, node)
+    if (!isStill('on')) return
+    updateMembership(sim, node)
+    finishBoot(sim, node, bootedAt)
   })
+}
+
+/** systemd starts the guests after pveproxy. */
+function finishBoot(sim: SimCluster, node: SimNode, bootedAt: number) {
+  if (node.power !== 'on' || node.bootedAt !== bootedAt) return
+
+  if (node.isProxyStarting) {
+    const hasWaitedEnough = sim.clock.now() >= bootedAt + SECONDS.boot + SECONDS.proxyWithoutQuorum
+    if (!hasWaitedEnough && !isQuorate(sim, node)) {
+      sim.clock.after(1, () => finishBoot(sim, node, bootedAt))
+      return
+    }
+
+    delete node.isProxyStarting
+    emit(sim, { kind: 'proxy', node })
+  }
+
+  startGuestsAtBoot({ sim, node })
 }
 
 /** Somebody pulls the cable. */
@@ -160,50 +182,24 @@ export function shutDown(sim: SimCluster, node: SimNode, command: ShutdownComman
   if (node.network === 'up') rememberGuests(sim, node)
   emit(sim, { kind: 'power', node })
 
+  void stopServices(sim, node, command)
+}
+
+/** systemd stops the guests without HA first, and then the LRM, which handles the others. */
+async function stopServices(sim: SimCluster, node: SimNode, command: ShutdownCommand) {
   const { bootedAt } = node
   const startedAt = sim.clock.now()
-  const guestsWithoutHa = [...node.processes.values()].filter((guest) => !isHaManaged(viewOf(node), formatSid(guest)))
-  const haStopped = sim.ha?.leave(node, command)
+  const isStillStopping = () => node.power === 'stopping' && node.bootedAt === bootedAt
 
-  void Promise.all([stopAll(sim, node, guestsWithoutHa), haStopped]).then(() => {
-    const end = Math.max(sim.clock.now() + 1, startedAt + SECONDS.halt)
-    sim.clock.at(end, () => {
-      if (node.bootedAt === bootedAt) halt(sim, node, command)
-    })
-  })
-}
+  await stopGuestsAtShutdown({ sim, node })
+  if (isStillStopping()) await sim.ha?.leave(node, command)
 
-/** Shuts down all guests except those under HA, which their LRM handles. */
-function stopAll(sim: SimCluster, node: SimNode, guests: GuestProcess[]): Promise<void> {
-  return new Promise((resolve) => {
-    startTask(sim, node, { type: 'stopall', user: 'root@pam', tag: 'pve-guests' }, async () => {
-      try {
-        await Promise.all(guests.map((guest) => stopGuest(sim, node, guest)))
-      } finally {
-        resolve()
-      }
-    })
-  })
-}
-
-/** A guest that does not react is stopped when its time limit is over. */
-async function stopGuest(sim: SimCluster, node: SimNode, guest: GuestProcess) {
-  const type = guest.type === 'qemu' ? 'qmshutdown' : 'vzshutdown'
-  await new Promise<void>((resolve) => {
-    startTask(sim, node, { type, id: String(guest.vmid), user: 'root@pam', tag: 'pve-guests' }, async (task) => {
-      try {
-        await task.sleep(Math.min(guest.shutdownSeconds ?? SECONDS.guestStop, SECONDS.guestStop))
-        node.processes.delete(guest.vmid)
-        writeLog({ sim, node }, guestEndMessages(sim, guest))
-      } finally {
-        resolve()
-      }
-    })
+  sim.clock.at(Math.max(sim.clock.now() + 1, startedAt + SECONDS.halt), () => {
+    if (isStillStopping()) halt(sim, node, command)
   })
 }
 
 function halt(sim: SimCluster, node: SimNode, command: ShutdownCommand) {
-  if (node.power !== 'stopping') return
   logHalt({ sim, node }, command)
   switchOff(sim, node, 'shutdown')
   updateMembership(sim, node)

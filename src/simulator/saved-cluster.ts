@@ -1,11 +1,12 @@
 /** Saves a simulated cluster and starts it again. Every field of `SimCluster` that is plain data is carried, also new ones. */
 import { randomInt } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'
-import { emit, isRunning, type SimCluster, type SimNode } from './model.ts'
+import { isBootTask, startGuestsAtBoot } from './endpoints/guests/node-guests.ts'
+import { emit, isQuorate, isRunning, type SimCluster, type SimNode } from './model.ts'
 import { createRandom } from './random.ts'
 import { sideBySide } from './side-by-side.ts'
 import { type RunningSim, startSim } from './sim.ts'
-import { isTaskRunning } from './tasks.ts'
+import { isTaskRunning, type TaskRecord } from './tasks.ts'
 
 interface SavedCluster {
   /** The secrets of the tokens and root's password follow from it. */
@@ -16,10 +17,15 @@ interface SavedCluster {
 }
 
 /** Tasks, boots and corosync's timeouts wait on timers, which cannot be saved. A cluster without any of them is idle. */
-export const isIdle = ({ nodes }: SimCluster): boolean => nodes.every(isNodeIdle)
+export const isIdle = (cluster: SimCluster): boolean => cluster.nodes.every((node) => isNodeIdle(cluster, node))
 
-function isNodeIdle(node: SimNode): boolean {
-  if (node.power === 'booting' || node.power === 'stopping' || node.tasks.some(isTaskRunning)) return false
+function isNodeIdle(cluster: SimCluster, node: SimNode): boolean {
+  if (node.power === 'booting' || node.power === 'stopping' || node.isProxyStarting) return false
+
+  // The start of the guests may wait for quorum without end, so it begins again after a restore.
+  const waitsForQuorum = (task: TaskRecord) => isBootTask(task) && !isQuorate(cluster, node)
+  if (node.tasks.some((task) => isTaskRunning(task) && !waitsForQuorum(task))) return false
+
   return node.member === (isRunning(node) && node.network === 'up')
 }
 
@@ -57,6 +63,16 @@ export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
   // Every server listens at first. This event closes those of the nodes that are off.
   for (const node of data.nodes) if (!isRunning(node)) emit(sim.cluster, { kind: 'power', node })
 
+  for (const node of data.nodes) resumeBoot(sim.cluster, node)
+
   await sim.cluster.clock.advance(haStartSeconds)
   return sim
+}
+
+function resumeBoot(cluster: SimCluster, node: SimNode): void {
+  const waitingTask = node.tasks.find((task) => isBootTask(task) && isTaskRunning(task))
+  if (!waitingTask) return
+
+  node.tasks.splice(node.tasks.indexOf(waitingTask), 1)
+  startGuestsAtBoot({ sim: cluster, node })
 }

@@ -34,7 +34,7 @@ export async function startNodeServer(
 ): Promise<NodeServer> {
   // A reset replaces the node.
   const currentNode = () => api.sim.nodes[index]!
-  const isUp = () => isRunning(currentNode())
+  const isUp = () => isRunning(currentNode()) && !currentNode().isProxyStarting
   const createNodeServer = () => makeServer(api, currentNode)
 
   let servedCertificate: NodeCertificate = currentNode().certificate

@@ -67,6 +67,6 @@ export class Caller {
 }
 
 function read({ status, reason, body }: Answer): Called {
-  const { data, errors } = body as { data: unknown; errors?: Record<string, string> }
+  const { data, errors } = (body ?? {}) as { data: unknown; errors?: Record<string, string> }
   return { status, reason, data, ...(errors === undefined ? {} : { errors }) }
 }

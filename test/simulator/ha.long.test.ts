@@ -1,5 +1,6 @@
 /** High availability in the simulated cluster, told as stories; the recordings are in trace-*.json.gz. */
 import { readFileSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { cutNetwork, cutPower, healNetwork, powerOn, shutDown } from '../../src/simulator/power.ts'
@@ -201,8 +202,14 @@ describe('a node goes down in order', () => {
     return `${node('pve1').power} ${manager().node_status.pve1} ${mode} ${await said('vm:100', 'pve2')}`
   }
 
+  /** The LRM hears of it after `stopall`, which has nothing to do here. */
+  async function beginShutdown(command: 'shutdown' | 'reboot') {
+    shutDown(sim(), node('pve1'), command)
+    await setImmediate()
+  }
+
   test('for good: its guest is stopped, and recovered a minute later without a fence in sight', async () => {
-    shutDown(sim(), node('pve1'), 'shutdown')
+    await beginShutdown('shutdown')
     const told = await watch(200, look)
     expect(whats(told)).toEqual([
       'stopping online shutdown started@pve1',
@@ -217,7 +224,7 @@ describe('a node goes down in order', () => {
   })
 
   test('to boot again: its guest is frozen, and starts where it was', async () => {
-    shutDown(sim(), node('pve1'), 'reboot')
+    await beginShutdown('reboot')
     const told = await watch(120, look)
     expect(whats(told)).toEqual([
       'stopping online restart started@pve1',

@@ -1,7 +1,9 @@
 /** The simulator as a whole: its boot, its secrets, the hand at the plug, and time. */
+
 import { connect } from 'node:tls'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { LabState } from '../../src/simulator/lab-state.ts'
+import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
 import { findTask, startTask } from '../../src/simulator/tasks.ts'
 import { type Answer, Player } from './replay.ts'
@@ -149,17 +151,16 @@ describe('power', () => {
     expect(await get('pve1', '/pools')).toEqual([{ poolid: 'made-meanwhile' }])
   })
 
-  test('a clean shutdown takes about fourteen seconds, and a guest that does not listen its minute', async () => {
+  test('a clean shutdown takes about fourteen seconds, and a guest that does not listen three minutes', async () => {
     const since = sim.cluster.clock.now()
     expect((await call('pve1', 'POST', '/nodes/pve3/status', { command: 'shutdown' })).body).toEqual({ data: null })
     await until(() => node('pve3').power === 'off')
     expect(sim.cluster.clock.now() - since).toBeGreaterThanOrEqual(14)
-    const keys = { memory: '512' }
     const startedAt = sim.cluster.clock.now()
-    node('pve2').processes.set(100, { vmid: 100, type: 'qemu', pid: 7, startedAt, qmpstatus: 'running', keys })
+    addGuest(sim.cluster, { vmid: 100, name: 'deaf', node: 'pve2', state: 'running', keys: { acpi: 0 } })
     await call('pve1', 'POST', '/nodes/pve2/status', { command: 'shutdown' })
     await until(() => node('pve2').power === 'off')
-    expect(sim.cluster.clock.now() - startedAt).toBeGreaterThanOrEqual(60)
+    expect(sim.cluster.clock.now() - startedAt).toBeGreaterThanOrEqual(180)
     const ends = node('pve2').tasks.map(({ type, exitstatus }) => [type, exitstatus])
     expect(ends).toEqual([
       ['stopall', 'OK'],

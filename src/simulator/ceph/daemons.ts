@@ -8,6 +8,8 @@ const MANAGER_GRACE_SECONDS = 30
 const OSD_START_SECONDS = 4
 const OSD_GRACE_SECONDS = 20
 const DOWN_OUT_SECONDS = 600
+/** Not recorded. A real Ceph takes from seconds to minutes. */
+const PEERING_SECONDS = 25
 /** With a smaller share of OSDs in, the monitors mark no further one out. */
 const MIN_IN_RATIO = 0.75
 
@@ -21,6 +23,10 @@ export const isIn = (osd: Osd): boolean => osd.placement === 'in'
 
 export const isMajority = (ceph: Ceph, monitorCount: number): boolean =>
   monitorCount > ceph.monitors.filter(({ membership }) => membership === 'member').length / 2
+
+/** After a full stop no placement group serves data until its OSDs have agreed on its state. */
+export const isPeering = ({ restartedAt, updatedAt }: Ceph): boolean =>
+  restartedAt !== undefined && updatedAt < restartedAt + PEERING_SECONDS
 
 export function isAnswering(sim: SimCluster, daemon: CephDaemon): boolean {
   const node = hostOf(sim, daemon)
@@ -41,7 +47,25 @@ export function updateMonitors(sim: SimCluster, ceph: Ceph): void {
   for (const monitor of reachable) monitor.membership = 'member'
   const quorum = reachable.map(({ name }) => name)
   if (quorum.join() !== ceph.quorum.join()) ceph.electionEndsAt = ceph.updatedAt + ELECTION_SECONDS
+  if (ceph.quorum.length === 0 && haveAllOsdsEnded(sim, ceph)) restart(ceph)
   ceph.quorum = quorum
+}
+
+/** Whether the node of each OSD is off, or has booted since the monitors last saw that OSD. */
+function haveAllOsdsEnded(sim: SimCluster, { osds }: Ceph): boolean {
+  const hasEnded = (osd: Osd): boolean => !isRunning(hostOf(sim, osd)) || hostOf(sim, osd).bootedAt > osd.lastSeenAt
+  return osds.length > 0 && osds.every(hasEnded)
+}
+
+/** Peering replays the few writes that the OSDs have missed which went off first. */
+function restart(ceph: Ceph): void {
+  ceph.restartedAt = ceph.updatedAt
+  ceph.placementKey = ''
+
+  for (const group of ceph.pools.flatMap(({ groups }) => groups)) {
+    group.holders = [...new Set([...group.holders, ...group.outdated])]
+    group.outdated = []
+  }
 }
 
 /** A dead manager stays listed until its grace period ends. */
@@ -79,7 +103,9 @@ function noticeMissing(ceph: Ceph, osd: Osd, node: SimNode): void {
   if (isSilent && missingSeconds < OSD_GRACE_SECONDS) return
   if (!ceph.flags.has('nodown')) osd.isUp = false
 
-  const isDownTooLong = !osd.isUp && missingSeconds >= DOWN_OUT_SECONDS
+  // The monitors count only the time in which they ran themselves.
+  const downSeconds = ceph.updatedAt - Math.max(osd.lastSeenAt, ceph.restartedAt ?? 0)
+  const isDownTooLong = !osd.isUp && downSeconds >= DOWN_OUT_SECONDS
   if (!isDownTooLong || !isIn(osd) || ceph.flags.has('noout')) return
 
   const inRatio = ceph.osds.filter(isIn).length / ceph.osds.length

@@ -1,5 +1,6 @@
 /** Copies placement groups to where they belong, one after the other. */
 import type { Ceph, CephPool, Osd, PlacementGroup } from '../model/ceph.ts'
+import { isPeering } from './daemons.ts'
 import {
   actingOsds,
   allGroups,
@@ -62,6 +63,7 @@ export function stateOfGroup(ceph: Ceph, pool: CephPool, group: PlacementGroup):
   if (!group.isCreated) return 'unknown'
   if (group.holders.length === 0) return 'incomplete'
   if (actingOsds(group).length === 0) return 'down'
+  if (isPeering(ceph)) return 'peering'
 
   const states = listCopyStates(ceph, pool, group)
   if (missingCopyCount(pool, group) > 0) states.unshift('undersized', 'degraded')

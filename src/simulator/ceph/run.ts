@@ -2,7 +2,7 @@
 import type { Ceph, CephPool } from '../model/ceph.ts'
 import { type PoolCondition, usedOn } from '../model/storages.ts'
 import type { SimCluster } from '../model.ts'
-import { updateManagers, updateMonitors, updateOsds } from './daemons.ts'
+import { isPeering, updateManagers, updateMonitors, updateOsds } from './daemons.ts'
 import { isActive, missingCopyCount, placeGroups, sum } from './placement.ts'
 import { recover } from './recovery.ts'
 import { availableBytesOf } from './usage.ts'
@@ -51,6 +51,7 @@ function shareOfCopies(pool: CephPool): number {
 
 function conditionOf(ceph: Ceph, pool: CephPool): PoolCondition {
   if (ceph.quorum.length === 0) return 'no-quorum'
-  if (ceph.flags.has('pause') || !pool.groups.every((group) => isActive(pool, group))) return 'stalled'
+  if (ceph.flags.has('pause') || isPeering(ceph)) return 'stalled'
+  if (!pool.groups.every((group) => isActive(pool, group))) return 'stalled'
   return usedOn(pool.backing) < pool.backing.total ? 'writable' : 'full'
 }

@@ -64,7 +64,7 @@ function containerOomMessages(sim: SimCluster, process: GuestProcess): LogMessag
 
 /** Somebody types `poweroff` in the guest. The node logs only the cleanup, as it does after a `kill -9`. */
 export function shutDownFromInside(sim: SimCluster, vmid: number): void {
-  kill(findRunning(sim, vmid).place, vmid)
+  kill(findRunning(sim, vmid).place, vmid, 'shut-down')
 }
 
 const CONTAINER_RESTART_SECONDS = 4
@@ -75,7 +75,7 @@ export function rebootFromInside(sim: SimCluster, vmid: number): void {
   if (process.type === 'qemu') return
 
   const { node } = place
-  kill(place, vmid)
+  kill(place, vmid, 'shut-down')
   sim.clock.after(CONTAINER_RESTART_SECONDS, () => {
     const guest = findGuestOnNode(place, vmid)
     if (guest && node.power === 'on' && !node.processes.has(vmid)) launch(place, guest)

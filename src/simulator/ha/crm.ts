@@ -33,15 +33,14 @@ export function createCrm(env: HaEnvironment): Crm {
     const { resources, manager: status, commands } = env.config()
     const hasServices = resources.size > 0 || Object.keys(status.service_status ?? {}).length > 0
     const hasNodeInMaintenance = Object.values(status.node_status).includes('maintenance')
-    return hasServices || commands.length > 0 || hasNodeInMaintenance
+    return hasServices || commands.length > 0 || hasNodeInMaintenance || isDisarmed(status)
   }
 
   function manage() {
-    const disarmed = isDisarmed(env.config().manager)
-    if (disarmed) env.closeWatchdog('crm')
+    if (env.config().manager.disarm?.state === 'disarmed') env.closeWatchdog('crm')
     else env.touchWatchdog('crm')
 
-    idleRounds = hasWork() || disarmed ? 0 : idleRounds + 1
+    idleRounds = hasWork() ? 0 : idleRounds + 1
     manager?.round()
 
     if (idleRounds < IDLE_ROUNDS) return

@@ -30,8 +30,15 @@ export function continueDisarming(round: Round) {
   if (manager.disarm?.state !== 'disarming') return
   if (Object.values(round.services).some(({ state }) => UNSETTLED.has(state))) return
   for (const [sid, service] of Object.entries(round.services)) {
-    if (manager.disarm.mode === 'ignore') delete service.running
+    if (manager.disarm.mode === 'ignore') forgetRequests(service)
     else if (FREEZABLE.has(service.state)) enter(round, sid, 'freeze')
   }
   if (round.nodes.online().every((node) => round.modes.get(node) === 'disarm')) manager.disarm.state = 'disarmed'
+}
+
+function forgetRequests(service: HaService) {
+  delete service.running
+  delete service.cmd
+  delete service.timeout
+  delete service.failed_nodes
 }

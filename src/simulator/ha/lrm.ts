@@ -88,15 +88,20 @@ export function createLrm(env: HaEnvironment): Lrm {
     if (isEnding || mode === 'disarm') work.proceed()
     else work.round(ownServices())
 
-    idleRounds = isIdle() ? idleRounds + 1 : 0
+    // A stopped service also keeps the LRM active, and with it the watchdog.
+    idleRounds = isIdle() && ownServices().length === 0 ? idleRounds + 1 : 0
     if (idleRounds >= IDLE_ROUNDS || (mode === 'disarm' && work.open() === 0)) releaseAndWait()
   }
 
   /** Whether all services are stopped, frozen or moved, so that the daemon can end. */
   function canEnd() {
-    if (leaving === undefined || work.open() > 0) return false
+    if (leaving === undefined) return false
+    // Without the lock it stops nothing. So guests that are frozen run until their node goes off.
     if (state === 'wait_for_agent_lock') return true
-    if (!env.quorate()) return false
+    // With active services it keeps its watchdog, which then resets the node.
+    if (state === 'lost_agent_lock') return !hasServices()
+
+    if (work.open() > 0) return false
     if (mode === 'restart' || mode === 'maintenance') return !hasServices()
     return ownServices().every(([sid]) => !env.isRunning(sid))
   }
@@ -131,7 +136,8 @@ export function createLrm(env: HaEnvironment): Lrm {
       if (!isMaintenanceRequested(env.config().manager, env.node)) mode = chooseShutdownMode(how, shutdownPolicy)
 
       const stopsServices = how !== 'restart' && mode !== 'maintenance'
-      if (stopsServices) for (const [sid] of ownServices()) work.stop(sid)
+      const runningServices = ownServices().filter(([sid]) => env.isRunning(sid))
+      if (stopsServices) for (const [sid] of runningServices) work.stop(sid)
 
       const status = env.config().lrm.get(env.node)
       if (env.quorate() && status) env.config().lrm.set(env.node, { ...status, mode })

@@ -99,6 +99,8 @@ export interface Ceph {
   /** The names of the monitors in the quorum; empty without a majority. */
   quorum: string[]
   electionEndsAt: number
+  /** When the monitors formed a quorum again after all nodes with OSDs had been off. */
+  restartedAt?: number
   /** The first is the active one, for as long as the monitors believe that it runs. */
   managers: CephDaemon[]
   osds: Osd[]

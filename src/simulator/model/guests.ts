@@ -63,6 +63,9 @@ export interface GuestProcess {
   shutdownSeconds?: number | undefined
 }
 
+/** `killed`: the process ended before the guest's system had shut down. `lost-with-node`: it still ran when its node went off. */
+export type GuestChange = 'started' | 'shut-down' | 'killed' | 'lost-with-node'
+
 export const bootTimeOf = ({ bootedAt, startedAt }: GuestProcess): number => bootedAt ?? startedAt
 
 /** The last data about a guest that its node sent to the others before it went offline. */

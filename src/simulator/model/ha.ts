@@ -71,8 +71,10 @@ export const emptyHa = (): HaConfig => ({
   commands: [],
 })
 
-/** Whether HA manages a guest. The state `ignored` is the same as no resource. */
+/** Whether HA manages a guest. The state `ignored` is the same as no resource, and so is HA disarmed with `ignore`. */
 export function isHaManaged({ ha }: { ha: HaConfig }, sid: string): boolean {
+  if (ha.manager.disarm?.mode === 'ignore') return false
+
   const resource = ha.resources.get(sid)
   return resource !== undefined && resource.keys.state !== 'ignored'
 }

@@ -32,7 +32,7 @@ export async function backUpInMode(backup: GuestBackup, mode: string): Promise<v
 async function backUpStoppingContainer({ place, task, guest: { vmid }, write }: GuestBackup): Promise<void> {
   task.log('INFO: stopping virtual guest')
   await task.sleep(SHUTDOWN_SECONDS)
-  kill(place, vmid)
+  kill(place, vmid, 'shut-down')
 
   try {
     await write()
@@ -66,7 +66,7 @@ async function restartVm(backup: GuestBackup): Promise<void> {
   task.log('INFO: stopping virtual guest')
   await waitInRootTask(backup, 'qmshutdown', SHUTDOWN_SECONDS)
 
-  kill(place, guest.vmid)
+  kill(place, guest.vmid, 'shut-down')
   launch(place, findGuest(place, guest.vmid))
   task.log('INFO: resume VM')
 }

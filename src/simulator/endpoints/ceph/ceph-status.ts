@@ -1,6 +1,6 @@
 /** The status of Ceph, its CRUSH map and releases, and the versions and hosts of its daemons. */
 import { showCrushMap } from '../../ceph/crush.ts'
-import { isIn, listedManagers } from '../../ceph/daemons.ts'
+import { isIn, isPeering, listedManagers } from '../../ceph/daemons.ts'
 import { countCopies, healthChecks } from '../../ceph/health.ts'
 import { listReleases } from '../../ceph/install.ts'
 import { allGroups, isActive, misplacedCopyCount, sum } from '../../ceph/placement.ts'
@@ -105,7 +105,7 @@ function recoveryFigures(ceph: Ceph): Record<string, number> {
   }
 
   const groups = allGroups(ceph)
-  const inactiveCount = groups.filter(({ pool, group }) => !isActive(pool, group)).length
+  const inactiveCount = groups.filter(({ pool, group }) => isPeering(ceph) || !isActive(pool, group)).length
   if (inactiveCount > 0) figures.inactive_pgs_ratio = inactiveCount / groups.length
 
   if (ceph.isRecovering) {

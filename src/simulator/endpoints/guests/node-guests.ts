@@ -1,11 +1,23 @@
-/** `startall` and `stopall`. Both end with OK whatever happens to the guests: test/recordings/operations/all.jsonl.gz. */
-import { setMaxListeners } from 'node:events'
+/**
+ * `startall` and `stopall`, which a node also runs when it boots and when it shuts down. Both end with OK whatever happens to
+ * the guests: test/recordings/operations/all.jsonl.gz. Their order: test/recordings/maintenance/shutdown.jsonl.gz.
+ */
+import { fail } from '../../fault.ts'
 import { formatSid, type GuestConfig, guestName, guestsOn } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
+import { isQuorate, type NodeContext, type SimNode, viewOf } from '../../model.ts'
 import type { Context, Json, Routes } from '../../router.ts'
-import { isTaskRunning, startTask, type TaskHandle, type TaskRecord, type TaskRun } from '../../tasks.ts'
+import {
+  hasFailed,
+  isTaskRunning,
+  startTask,
+  stopTask,
+  type TaskHandle,
+  type TaskRecord,
+  type TaskRun,
+} from '../../tasks.ts'
 import { containerShutdown, containerStart } from '../lxc/lxc-power.ts'
-import { shutdownWorker, startWorker } from '../qemu/qemu-power.ts'
+import { shutdownWorker, startWorker, stopWorker } from '../qemu/qemu-power.ts'
 
 export const routes: Routes = {
   'POST /nodes/{node}/startall': startAll,
@@ -13,58 +25,199 @@ export const routes: Routes = {
 }
 
 const DEFAULT_TIMEOUT_SECONDS = 180
+/** The pause after the start of a VM without `up`. */
+const DEFAULT_VM_DELAY_SECONDS = 3
+const MAX_WORKERS = 8
+
+type Owner = Pick<TaskRecord, 'user' | 'tokenid'> & { tag?: string }
+
+const BOOT_OWNER = { user: 'root@pam', tag: 'pve-guests' }
+
+/** A `startall` or `stopall` that runs. */
+interface Batch {
+  place: NodeContext
+  task: TaskHandle
+  owner: Owner
+  /** Empty: all guests of the node. */
+  vmids: number[]
+}
+
+interface StopOptions {
+  timeoutSeconds: number
+  force: boolean
+}
 
 function startAll(ctx: Context): Json {
-  const guests = selectGuests(ctx).filter(({ keys }) => ctx.flag('force') || Number(keys.onboot) === 1)
-  return ctx.task('startall', '', async (task) => {
-    for (const guest of guests.filter(({ vmid }) => !ctx.node.processes.has(vmid))) {
-      task.log(`Starting ${guestName(guest)}`)
-      const run = guest.type === 'lxc' ? containerStart(ctx, guest.vmid) : startWorker(ctx, guest.vmid)
-      const { exitstatus } = await runChild(ctx, task, guest, 'start', run)
-      if (exitstatus !== 'OK') task.log(`Starting ${guestName(guest)} failed: ${exitstatus}`)
-    }
-  })
+  const vmids = checkRights(ctx)
+  const scope = ctx.flag('force') ? 'all' : 'onboot'
+  return ctx.task('startall', '', (task) => startInOrder({ place: ctx, task, owner: ownerOf(ctx), vmids }, scope))
 }
 
 function stopAll(ctx: Context): Json {
-  const guests = selectGuests(ctx).filter(({ vmid }) => ctx.node.processes.has(vmid))
-  const timeoutSeconds = ctx.optNum('timeout') ?? DEFAULT_TIMEOUT_SECONDS
-  const force = ctx.params['force-stop'] === undefined || ctx.flag('force-stop')
-  return ctx.task('stopall', '', async (task) => {
-    // The task waits for all of its children at once.
-    setMaxListeners(0, task.signal)
-    const children = guests.map((guest) => {
-      task.log(`Stopping ${guestName(guest)} (timeout = ${timeoutSeconds} seconds)`)
-      const run =
-        guest.type === 'lxc'
-          ? containerShutdown(ctx, guest.vmid, { timeoutSeconds, force })
-          : shutdownWorker(ctx, guest.vmid, { timeoutSeconds, force })
-      return runChild(ctx, task, guest, 'shutdown', run)
-    })
-    await Promise.all(children)
-  })
+  const vmids = checkRights(ctx)
+  const options = {
+    timeoutSeconds: ctx.optNum('timeout') ?? DEFAULT_TIMEOUT_SECONDS,
+    force: ctx.params['force-stop'] === undefined || ctx.flag('force-stop'),
+  }
+  return ctx.task('stopall', '', (task) => stopInOrder({ place: ctx, task, owner: ownerOf(ctx), vmids }, options))
 }
 
-/** Templates and guests under HA are left out. Throws without the right to start and stop the guests. */
-function selectGuests(ctx: Context): GuestConfig[] {
+const ownerOf = ({ auth }: Context): Owner => ({ user: auth.userid, tokenid: auth.tokenid })
+
+/** Returns the VMIDs that the call names. Throws without the right to start and stop the guests. */
+function checkRights(ctx: Context): number[] {
   const vmids = ctx.list('vms').map(Number)
   if (vmids.length === 0) ctx.check('/', 'VM.PowerMgmt')
   for (const vmid of vmids) ctx.check(`/vms/${vmid}`, 'VM.PowerMgmt')
-  return guestsOn(ctx.config, ctx.node)
-    .filter(({ vmid }) => vmids.length === 0 || vmids.includes(vmid))
-    .filter((guest) => !guest.template && !isHaManaged(ctx.config, formatSid(guest)))
-    .sort((a, b) => a.vmid - b.vmid)
+  return vmids
 }
 
-async function runChild(
-  { sim, node, auth }: Context,
-  parent: TaskHandle,
-  guest: GuestConfig,
-  action: string,
-  run: TaskRun,
-): Promise<TaskRecord> {
+export const isBootTask = ({ type, tag }: TaskRecord): boolean => type === 'startall' && tag === BOOT_OWNER.tag
+
+export function startGuestsAtBoot(place: NodeContext): void {
+  startTask(place.sim, place.node, { type: 'startall', ...BOOT_OWNER }, (task) =>
+    startInOrder({ place, task, owner: BOOT_OWNER, vmids: [] }, 'onboot'),
+  )
+}
+
+/** Resolves when the task has ended, also by a power loss. A guest that does not react in time is killed. */
+export async function stopGuestsAtShutdown(place: NodeContext): Promise<void> {
+  const { sim, node } = place
+  const interrupted = node.tasks.filter((task) => isTaskRunning(task) && (isBootTask(task) || task.type === 'vzdump'))
+  for (const task of interrupted) stopTask(task)
+
+  await new Promise<void>((resolve) => {
+    startTask(sim, node, { type: 'stopall', ...BOOT_OWNER }, async (task) => {
+      try {
+        // An interrupted backup must first unlock its guest.
+        if (interrupted.length > 0) await task.sleep(1)
+        const options = { timeoutSeconds: DEFAULT_TIMEOUT_SECONDS, force: true }
+        await stopInOrder({ place, task, owner: BOOT_OWNER, vmids: [] }, options)
+      } finally {
+        resolve()
+      }
+    })
+  })
+}
+
+async function startInOrder(batch: Batch, scope: 'all' | 'onboot'): Promise<void> {
+  const { sim, node } = batch.place
+  if (!isQuorate(sim, node)) {
+    batch.task.log('waiting for quorum ...')
+    while (!isQuorate(sim, node)) await batch.task.sleep(1)
+    batch.task.log('got quorum')
+  }
+  removeBackupLocks(batch)
+
+  const guests = selectGuests(batch).filter(({ keys }) => scope === 'all' || Number(keys.onboot) === 1)
+  for (const group of groupByOrder(guests)) await startGroup(batch, group)
+}
+
+/** A backup that ended with its node's power has left its lock. */
+function removeBackupLocks({ place: { node }, task }: Batch): void {
+  if (node.tasks.some((other) => other.type === 'vzdump' && isTaskRunning(other))) return
+
+  for (const guest of guestsOn(node.config, node)) {
+    if (guest.lock !== 'backup') continue
+    delete guest.lock
+    task.log(`removed left over backup lock from '${guest.vmid}'!`)
+  }
+}
+
+async function startGroup(batch: Batch, guests: GuestConfig[]): Promise<void> {
+  const { place, task } = batch
+  const children = new Map<GuestConfig, TaskRecord>()
+
+  for (const guest of guests) {
+    if (!isQuorate(place.sim, place.node)) throw fail('cluster not ready - no quorum?')
+    if (place.node.processes.has(guest.vmid)) continue
+
+    task.log(`Starting ${guestName(guest)}`)
+    const run = guest.type === 'lxc' ? containerStart(place, guest.vmid) : startWorker(place, guest.vmid)
+    children.set(guest, startChild(batch, guest, 'start', run))
+
+    await pauseAfterStart(task, guest)
+    await waitUntilFewerRun(task, [...children.values()], countWorkers(place.node))
+  }
+
+  await waitUntilFewerRun(task, [...children.values()], 1)
+  for (const [guest, child] of children) {
+    if (hasFailed(child)) task.log(`Starting ${guestName(guest)} failed: ${child.exitstatus}`)
+  }
+}
+
+async function pauseAfterStart(task: TaskHandle, guest: GuestConfig): Promise<void> {
+  const upSeconds = readStartup(guest, 'up')
+  if (upSeconds) task.log(`Waiting for ${upSeconds} seconds (startup delay)`)
+
+  const defaultSeconds = guest.type === 'qemu' ? DEFAULT_VM_DELAY_SECONDS : 0
+  await task.sleep(upSeconds ?? defaultSeconds)
+}
+
+async function stopInOrder(batch: Batch, { timeoutSeconds: defaultSeconds, force }: StopOptions): Promise<void> {
+  const { place, task } = batch
+  const isRunning = ({ vmid }: GuestConfig) => place.node.processes.has(vmid)
+
+  for (const group of groupByOrder(selectGuests(batch).filter(isRunning)).reverse()) {
+    const children: TaskRecord[] = []
+    for (const guest of group.reverse()) {
+      if (!isRunning(guest)) continue
+
+      const timeoutSeconds = readStartup(guest, 'down') ?? defaultSeconds
+      task.log(`Stopping ${guestName(guest)} (timeout = ${timeoutSeconds} seconds)`)
+      children.push(startChild(batch, guest, 'shutdown', chooseShutdown(place, guest, { timeoutSeconds, force })))
+      await waitUntilFewerRun(task, children, countWorkers(place.node))
+    }
+    await waitUntilFewerRun(task, children, 1)
+  }
+}
+
+function chooseShutdown(place: NodeContext, { type, vmid }: GuestConfig, options: StopOptions): TaskRun {
+  if (type === 'lxc') return containerShutdown(place, vmid, options)
+
+  const isPaused = place.node.processes.get(vmid)?.qmpstatus === 'paused'
+  return isPaused && options.force ? stopWorker(place, vmid) : shutdownWorker(place, vmid, options)
+}
+
+/** Templates and guests under HA are left out. */
+function selectGuests({ place: { node }, vmids }: Batch): GuestConfig[] {
+  const config = viewOf(node)
+  return guestsOn(config, node)
+    .filter(({ vmid }) => vmids.length === 0 || vmids.includes(vmid))
+    .filter((guest) => !guest.template && !isHaManaged(config, formatSid(guest)))
+}
+
+/** The groups as they start, each by ascending VMID. Guests without an order are the last group. */
+function groupByOrder(guests: GuestConfig[]): GuestConfig[][] {
+  const groupsByOrder = new Map<number, GuestConfig[]>()
+  for (const guest of guests.toSorted((a, b) => a.vmid - b.vmid)) {
+    const order = readStartup(guest, 'order') ?? Number.MAX_SAFE_INTEGER
+    const group = groupsByOrder.get(order) ?? []
+    group.push(guest)
+    groupsByOrder.set(order, group)
+  }
+  return [...groupsByOrder].sort(([a], [b]) => a - b).map(([, group]) => group)
+}
+
+/** A number without a name is the order. */
+function readStartup({ keys }: GuestConfig, wanted: 'order' | 'up' | 'down'): number | undefined {
+  for (const part of String(keys.startup ?? '').split(',')) {
+    const [, name = 'order', digits] = /^(?:(order|up|down)=)?(\d+)$/.exec(part) ?? []
+    if (name === wanted && digits !== undefined) return Number(digits)
+  }
+  return undefined
+}
+
+function countWorkers(node: SimNode): number {
+  const byCpus = Math.min(Math.max(1, node.hardware.cpus - 1), MAX_WORKERS)
+  return Number(viewOf(node).options.max_workers ?? byCpus)
+}
+
+function startChild({ place, owner }: Batch, guest: GuestConfig, action: string, run: TaskRun): TaskRecord {
   const type = `${guest.type === 'lxc' ? 'vz' : 'qm'}${action}`
-  const child = startTask(sim, node, { type, id: String(guest.vmid), user: auth.userid, tokenid: auth.tokenid }, run)
-  while (isTaskRunning(child)) await parent.sleep(1)
-  return child
+  return startTask(place.sim, place.node, { type, id: String(guest.vmid), ...owner }, run)
+}
+
+async function waitUntilFewerRun(parent: TaskHandle, children: TaskRecord[], limit: number): Promise<void> {
+  while (children.filter(isTaskRunning).length >= limit) await parent.sleep(1)
 }

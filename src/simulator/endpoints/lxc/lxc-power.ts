@@ -1,6 +1,6 @@
 /** Starts and stops containers. Unlike for VMs, a wrong state is an error of the call: test/recordings/daily/lxc.jsonl.gz. */
 
-import { fail } from '../../fault.ts'
+import { badParams, fail } from '../../fault.ts'
 import { listDisks, listUsedStorages } from '../../model/drives.ts'
 import type { NodeContext } from '../../model.ts'
 import { type Context, checkQuorum, type Routes } from '../../router.ts'
@@ -9,7 +9,7 @@ import { checkLock, findGuest } from '../guests/guest-configs.ts'
 import { haSid, haStart, haStop } from '../guests/guest-ha.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { applyPending } from '../guests/guest-update.ts'
-import { kill, launch, powerDown } from '../qemu/qemu-process.ts'
+import { kill, launch, overruleShutdowns, powerDown, waitForCeph } from '../qemu/qemu-process.ts'
 import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 
 export const routes: Routes = {
@@ -32,6 +32,7 @@ export const containerStart =
       checkLock(guest)
 
       applyPending(place, guest)
+      await waitForCeph(place, guest, task)
       for (const storage of listUsedStorages(guest.keys)) activate(place, requireEnabledStorage(place, storage))
       for (const { drive } of listDisks(guest.keys)) requireVolume(place, drive.file)
 
@@ -53,9 +54,15 @@ function checkRunning(ctx: Context) {
 
 function stop(ctx: Context) {
   checkRunning(ctx)
+  const overrules = ctx.flag('overrule-shutdown')
   const sid = haSid(ctx)
+  if (overrules && sid !== undefined) throw badParams({ 'overrule-shutdown': 'Not applicable for HA resources.' })
   if (sid !== undefined) return haStop(ctx, sid, 0)
-  return ctx.task('vzstop', ctx.vmid, containerStop(ctx, ctx.vmid))
+
+  return ctx.task('vzstop', ctx.vmid, (task) => {
+    if (overrules) overruleShutdowns(ctx, 'vzshutdown', task)
+    return containerStop(ctx, ctx.vmid)(task)
+  })
 }
 
 export const containerStop =
@@ -79,7 +86,8 @@ export const containerShutdown =
       try {
         await powerDown(place, vmid, task, timeoutSeconds)
       } catch (error) {
-        if (!force || task.signal.aborted) throw error
+        if (task.signal.aborted) throw error
+        if (!force) throw fail('container did not stop')
         kill(place, vmid)
       }
     })

@@ -97,7 +97,8 @@ function wake({ sim, config, entry, params }: Context) {
   if (!node) throw fail(`no such cluster node '${name}'`)
   if (!node.wakeonlan) throw fail(`No wake on LAN MAC address defined for '${name}'!`)
 
-  powerOn(sim, node)
+  // Nothing confirms the packet, so the answer is the same if it does not arrive.
+  if (entry.network === 'up') powerOn(sim, node)
   return /(?:[\da-f]{2}:){5}[\da-f]{2}/i.exec(node.wakeonlan)?.[0] ?? node.wakeonlan
 }
 

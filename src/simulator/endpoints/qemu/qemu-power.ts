@@ -6,13 +6,22 @@
 import { fail } from '../../fault.ts'
 import { isRunning, type NodeContext } from '../../model.ts'
 import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
-import { isTaskRunning, startTask, stopTask, type TaskHandle, type TaskRun } from '../../tasks.ts'
+import { startTask, type TaskHandle, type TaskRun } from '../../tasks.ts'
 import { checkLock, findGuest, findGuestOnNode, requireGuest, requireRunning } from '../guests/guest-configs.ts'
 import { haSid, haStart, haStop } from '../guests/guest-ha.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { applyPending } from '../guests/guest-update.ts'
 import { containerStart } from '../lxc/lxc-power.ts'
-import { checkStartable, kill, launch, powerDown, resumeProcess, setQmpStatus } from './qemu-process.ts'
+import {
+  checkStartable,
+  kill,
+  launch,
+  overruleShutdowns,
+  powerDown,
+  resumeProcess,
+  setQmpStatus,
+  waitForCeph,
+} from './qemu-process.ts'
 import { checkRootOnly } from './qemu-rights.ts'
 import { resumeFromDisk, suspendToDisk } from './qemu-suspend.ts'
 
@@ -46,6 +55,7 @@ export const startWorker =
 
       // Changes are still pending if the node lost its power.
       if (!isSuspended) applyPending(place, guest)
+      await waitForCeph(place, guest, task)
       checkStartable(place, guest, task)
 
       await task.sleep(isSuspended ? 3 : 1.8)
@@ -91,20 +101,11 @@ function stop(ctx: Context): Json {
   if (overrules && sid !== undefined) throw fail('cannot overrule shutdown tasks of HA-managed guests')
   if (sid !== undefined) return haStop(ctx, sid, 0)
 
-  const overruled = overrules ? abortShutdowns(ctx) : []
   const run = stopWorker(ctx, ctx.vmid, { skipLock: ctx.flag('skiplock') })
   return ctx.task('qmstop', ctx.vmid, (task) => {
-    if (overruled.length > 0) task.log(`overruled qmshutdown tasks: ${overruled.join(', ')}`)
+    if (overrules) overruleShutdowns(ctx, 'qmshutdown', task)
     return run(task)
   })
-}
-
-function abortShutdowns({ node, vmid }: Context): string[] {
-  const tasks = node.tasks.filter(
-    (task) => isTaskRunning(task) && task.type === 'qmshutdown' && task.id === String(vmid),
-  )
-  for (const task of tasks) stopTask(task)
-  return tasks.map((task) => task.upid)
 }
 
 /** What a `qmshutdown` task does. With `force` it kills a VM that does not shut down in time. */

@@ -8,14 +8,14 @@
 import { fail } from '../../fault.ts'
 import { guestEndMessages, logGuestStart } from '../../logs/guest-messages.ts'
 import { writeLog } from '../../logs/journal.ts'
-import { isCloudinit, isNetKey, isVolume, listDrives, parseNet } from '../../model/drives.ts'
+import { isCloudinit, isNetKey, isVolume, listDrives, listUsedStorages, parseNet } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig, GuestProcess } from '../../model/guests.ts'
 import { unmappedDevicesOn } from '../../model/mappings.ts'
-import { hasDiskOnFullStorage, isBlockedByStorage } from '../../model/storages.ts'
-import { isQuorate, type NodeContext, takePid } from '../../model.ts'
+import { backingKey, hasDiskOnFullStorage, isBlockedByStorage } from '../../model/storages.ts'
+import { emit, isQuorate, type NodeContext, takePid, viewOf } from '../../model.ts'
 import { MIB } from '../../sizes.ts'
 import { countCores, getMemoryBytes, keepReportedFigures } from '../../stats.ts'
-import type { TaskHandle, Worker } from '../../tasks.ts'
+import { isTaskRunning, stopTask, type TaskHandle, type Worker } from '../../tasks.ts'
 import { findGuestOnNode, hasTag, requireRunning } from '../guests/guest-configs.ts'
 import { applyPending } from '../guests/guest-update.ts'
 import { activate, findVolume, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
@@ -46,6 +46,9 @@ export function launch(place: NodeContext, guest: GuestConfig, options: LaunchOp
   }
   node.processes.set(guest.vmid, process)
   logGuestStart(place, process)
+
+  const isLiveMigration = options.bootedAt !== undefined
+  if (!isLiveMigration) emit(sim, { kind: 'guest', node, vmid: guest.vmid, change: 'started' })
 }
 
 /** The cluster's list shows the new state after pvestatd's next update. */
@@ -71,19 +74,41 @@ export function resumeProcess(place: NodeContext, vmid: number) {
   })
 }
 
+type ProcessEnd = 'shut-down' | 'killed'
+
 /** Ends the process, and logs the cleanup. */
-export function kill(place: NodeContext, vmid: number) {
+export function kill(place: NodeContext, vmid: number, end: ProcessEnd = 'killed') {
   const process = place.node.processes.get(vmid)
   if (process) writeLog(place, guestEndMessages(place.sim, process))
-  removeProcess(place, vmid)
+  removeProcess(place, vmid, end)
 }
 
 /** Pending changes of the configuration take effect. */
-export function removeProcess(place: NodeContext, vmid: number) {
+export function removeProcess(place: NodeContext, vmid: number, end: ProcessEnd = 'killed') {
+  const { sim, node } = place
   const guest = findGuestOnNode(place, vmid)
   if (guest) keepReportedFigures(place, guest)
-  place.node.processes.delete(vmid)
-  if (guest && isQuorate(place.sim, place.node)) applyPending(place, guest)
+
+  const hasRun = node.processes.delete(vmid)
+  if (guest && isQuorate(sim, node)) applyPending(place, guest)
+  if (hasRun) emit(sim, { kind: 'guest', node, vmid, change: end })
+}
+
+/** The time that Proxmox gives QEMU to start a small VM. */
+const START_TIMEOUT_SECONDS = 30
+
+/** Opening a disk on Ceph blocks while Ceph does not answer. So a start succeeds if Ceph is back in time. */
+export async function waitForCeph({ sim, node }: NodeContext, { keys }: GuestConfig, worker: Worker) {
+  const backings = listUsedStorages(keys).flatMap((storage) => {
+    const entry = viewOf(node).storages.get(storage)
+    const key = entry && backingKey(entry)
+    if (key === undefined) return []
+    return sim.shared.get(key) ?? []
+  })
+  const isBlocked = () => backings.some(({ condition }) => condition === 'no-quorum' || condition === 'stalled')
+
+  const deadline = sim.clock.now() + START_TIMEOUT_SECONDS
+  while (isBlocked() && sim.clock.now() < deadline) await worker.sleep(1)
 }
 
 /** Throws the error with which Proxmox or QEMU would fail, in their order. */
@@ -147,6 +172,17 @@ function failInQemu(task: Pick<TaskHandle, 'log'>, error: string): never {
   throw fail('start failed: QEMU exited with code 1')
 }
 
+/** Interrupts the tasks that wait for the guest's shutdown, since they hold its lock. */
+export function overruleShutdowns(
+  { node, vmid }: NodeContext & { vmid: number },
+  type: 'qmshutdown' | 'vzshutdown',
+  worker: Worker,
+) {
+  const tasks = node.tasks.filter((task) => isTaskRunning(task) && task.type === type && task.id === String(vmid))
+  for (const task of tasks) stopTask(task)
+  if (tasks.length > 0) worker.log(`overruled ${type} tasks: ${tasks.map(({ upid }) => upid).join(', ')}`)
+}
+
 /** Sends an ACPI request and waits until the VM is off. Throws `VM quit/powerdown failed - got timeout`. */
 export async function powerDown(place: NodeContext, vmid: number, worker: Worker, timeoutSeconds: number) {
   const process = place.node.processes.get(vmid)
@@ -163,5 +199,5 @@ export async function powerDown(place: NodeContext, vmid: number, worker: Worker
   if (neededSeconds === undefined || neededSeconds > timeoutSeconds) {
     throw fail('VM quit/powerdown failed - got timeout')
   }
-  kill(place, vmid)
+  kill(place, vmid, 'shut-down')
 }

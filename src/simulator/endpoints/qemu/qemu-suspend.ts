@@ -59,7 +59,7 @@ export async function suspendToDisk(place: NodeContext, vmid: number, task: Task
       guest.lock = 'suspended'
       Object.assign(guest.keys, { vmstate: volid, ...runningKeys(place, guest) })
     })
-    kill(place, vmid)
+    kill(place, vmid, 'shut-down')
   } catch (error) {
     unlock(place, vmid)
     throw error
