@@ -52,7 +52,11 @@ export const knownErrors: readonly [message: RegExp, code: string, example: stri
   [/No QEMU guest agent configured/, 'no-agent', 'No QEMU guest agent configured'],
   [/guest agent is not running/, 'agent-not-running', 'QEMU guest agent is not running'],
   [/(?:(?:VM|CT) (?<vmid>\d+) )?not running/i, 'not-running', 'CT 100 not running'],
-  [/VM quit\/powerdown failed|shutdown.*timeout/i, 'shutdown-timeout', 'VM quit/powerdown failed - got timeout'],
+  [
+    /VM quit\/powerdown failed|container did not stop|shutdown.*timeout/i,
+    'shutdown-timeout',
+    'VM quit/powerdown failed - got timeout',
+  ],
   [/checksum mismatch: got/i, 'checksum-mismatch', "checksum mismatch: got '…' != expect '…'"],
   [/download failed: exit code 3/i, 'no-space', 'download failed: exit code 3'],
   [/download failed: exit code/i, 'download-failed', 'download failed: exit code 8'],

@@ -11,7 +11,7 @@ import type { HaStack } from './ha/daemons.ts'
 import type { Journal } from './logs/journal.ts'
 import type { AccessConfig, Directory } from './model/access.ts'
 import type { Ceph, CephPackages } from './model/ceph.ts'
-import type { GuestConfig, GuestProcess, LastSeen } from './model/guests.ts'
+import type { GuestChange, GuestConfig, GuestProcess, LastSeen } from './model/guests.ts'
 import { emptyHa, type HaConfig } from './model/ha.ts'
 import type { Hardware, NetworkInterface } from './model/hardware.ts'
 import type { Mapping } from './model/mappings.ts'
@@ -107,6 +107,10 @@ export interface SimNode {
   power: Power
   /** After a shutdown connections are refused; after a power cut they time out. */
   offBy?: 'shutdown' | 'cut'
+  /** Nothing switches it on, as with a broken power supply. */
+  staysOff?: boolean
+  /** The system runs, and pveproxy does not listen yet. */
+  isProxyStarting?: boolean
   network: 'up' | 'cut'
   /** Set while the network is cut because the node's card hangs. */
   cardHangsSince?: number
@@ -188,6 +192,9 @@ export type SimEvent =
   | { kind: 'network'; node: SimNode }
   | { kind: 'membership'; node: SimNode }
   | { kind: 'certificate'; node: SimNode }
+  | { kind: 'proxy'; node: SimNode }
+  | { kind: 'watchdog-reset'; node: SimNode }
+  | { kind: 'guest'; node: SimNode; vmid: number; change: GuestChange }
   | { kind: 'task'; node: SimNode; task: TaskRecord }
   /** Proxmox's mails FENCE and SUCCEED, sent by the master `node`. */
   | { kind: 'fencing'; node: SimNode; fenced: string; acknowledged: boolean }
@@ -206,6 +213,8 @@ export interface SimCluster {
   directories: Map<string, Directory>
   /** Called for each event. */
   listeners: Set<(event: SimEvent) => void>
+  /** As in Proxmox, a node that boots has no API until it has quorum, for 84 seconds at most. */
+  proxyAwaitsQuorum?: boolean
   /** Absent if the HA daemons do not run. */
   ha?: HaStack
   /** Absent unless `startUps` has given the cluster one. */
@@ -287,7 +296,7 @@ export function reaches(from: SimNode, to: SimNode): boolean {
   return from.network === 'up' && to.network === 'up' && isRunning(to)
 }
 
-/** Whether the node's system runs, so that its API answers. */
+/** Whether the node's system runs. */
 export const isRunning = (node: SimNode) => node.power === 'on' || node.power === 'stopping'
 
 /** The next free process id of a node, for guests and tasks. */

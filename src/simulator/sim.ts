@@ -185,7 +185,7 @@ async function startServers(api: Api, hosts: readonly string[], firstPort: numbe
 
 function keepServersUpdated(cluster: SimCluster, servers: NodeServer[]) {
   cluster.listeners.add((event) => {
-    const affectsServer = event.kind === 'power' || event.kind === 'certificate'
+    const affectsServer = event.kind === 'power' || event.kind === 'proxy' || event.kind === 'certificate'
     if (affectsServer) void servers[cluster.nodes.indexOf(event.node)]?.update()
   })
 }
