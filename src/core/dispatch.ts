@@ -186,7 +186,8 @@ export class Dispatch {
 
     const words = allWords[locale.language]
     const buttonLabel = line === action ? (words.actions as Record<string, string>)[action] : undefined
-    const own = path === undefined ? undefined : catalogue.commandAt(path).text[locale.language].refusals
+    const refusals = path === undefined ? undefined : catalogue.commandAt(path).text[locale.language].refusals
+    const own = { ...refusals, ...(await this.#services.explainOutage(error, locale)) }
     const title = buttonLabel ?? redact(shortTitle(line))
     const context = { title, command: path ?? '', line: shortTitle(line), identity }
     const message = refusalMessage(words, own, error, context)

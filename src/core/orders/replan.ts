@@ -86,10 +86,14 @@ function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): 
   return { payload: plan.job.payload, title: plan.running ?? plan.title, shows }
 }
 
-/** The node's clock may have been set since the order, so the due time is converted to it again. */
+/**
+ * The node's clock may have been set since the order, so the due time is converted to it again. The earlier of the two results
+ * counts, because a job that overlooks its own task would repeat it.
+ */
 async function dateDueJob(job: DueJob, plan: RunPlan, services: DispatchServices): Promise<PlannedJob> {
   const nodeNowSeconds = await services.clusters.get(job.cluster).nodeTime(plan.node)
-  const since = nodeNowSeconds - (services.now() - job.dueAtMs) / 1000
+  const dueSeconds = nodeNowSeconds - (services.now() - job.dueAtMs) / 1000
+  const since = plan.node === job.node ? Math.min(job.since, dueSeconds) : dueSeconds
   return { ...applyPlan(job, plan, services), node: plan.node, since }
 }
 
