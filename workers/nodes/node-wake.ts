@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { readNodeState } from '../../src/cluster/nodes/node-state.ts'
-import { describeDeviceError, hasPowerDevice } from '../../src/cluster/nodes/power-device.ts'
+import { hasPowerDevice, switchOnByDevice } from '../../src/cluster/nodes/power-device.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -80,11 +80,7 @@ export default defineWorker({
       id: node,
       isDone: async () => (await readNodeState(proxmox, node)).online,
       async send() {
-        if (hasDevice) {
-          return drills.power(node, 'on').catch((error: unknown) => {
-            throw new Refused('power-device', { node, why: describeDeviceError(error, words) })
-          })
-        }
+        if (hasDevice) return switchOnByDevice({ drills, words }, node)
 
         await proxmox.wakeHost(node, { avoid: [node] }).catch(async (error: unknown) => {
           if (!/no wake on lan mac/i.test(String(error))) throw error

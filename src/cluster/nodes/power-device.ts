@@ -1,4 +1,5 @@
 /** The interface and the errors of devices that switch a node's power, such as a BMC or a smart plug with a webhook. */
+import { Refused } from '../../core/errors.ts'
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
 
@@ -59,4 +60,14 @@ export function errorOfStatus(status: number): PowerDeviceError {
 export function describeDeviceError(error: unknown, { hosts }: Words): string {
   if (!(error instanceof PowerDeviceError)) return hosts.deviceErrors.unreachable
   return fill(hosts.deviceErrors[error.reason], { detail: error.detail })
+}
+
+/** @throws Refused `power-device` */
+export async function switchOnByDevice(
+  { drills, words }: { drills: { power(node: string, to: 'on'): Promise<void> }; words: Words },
+  node: string,
+): Promise<void> {
+  await drills.power(node, 'on').catch((error: unknown) => {
+    throw new Refused('power-device', { node, why: describeDeviceError(error, words) })
+  })
 }

@@ -1,0 +1,175 @@
+import { z } from 'zod'
+import { groupByStartOrder } from '../../src/cluster/guests/config/startup.ts'
+import { listNames } from '../../src/cluster/guests/selection.ts'
+import { answer, defineCommand, type Explanation, type Plan, type PlanContext, run } from '../../src/core/command.ts'
+import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { noNode } from '../../src/core/orders/order.ts'
+import { describeUpsSource } from '../../src/features/power/nut/texts.ts'
+import type { ShutdownRecord } from '../../src/features/power/shutdown-record.ts'
+import { waitForOthersMinutes } from '../../src/features/power/start/nodes.ts'
+import { Unreachable } from '../../src/proxmox/errors.ts'
+import clusterStart from '../../workers/cluster/cluster-start.ts'
+
+const statusTimeoutMs = 3000
+const maxWakeButtons = 3
+const maxExplainedGuests = 10
+
+const en = {
+  summary: 'Power the cluster on and put it back as it was before cluster shutdown',
+  args: {},
+  words: {
+    title: 'Start cluster {cluster}',
+    running: 'Starting cluster {cluster}',
+    nodes: 'Nodes to power on',
+    redfish: 'BMC',
+    webhook: 'webhook',
+    lab: 'simulator',
+    wake: 'Wake-on-LAN',
+    person: 'Wake-on-LAN or by hand',
+    guests: 'Guests to start',
+    later: 'It undoes the cluster shutdown that has run by then. Without one, it changes nothing.',
+    limit: 'Once there is quorum, it waits {minutes} minutes for the other nodes and then goes on without them.',
+    isUp: 'Cluster {cluster} is already on',
+    isUpText: 'All nodes are online, and no shutdown is left to undo.',
+    unknownBefore: 'Quorum has not shut down cluster {cluster}',
+    someOff: 'Offline: {nodes}. Quorum does not know what ran before, so it has changed nothing.',
+    allOff:
+      'No node answers. Quorum does not know what ran before, so it has changed nothing. If the nodes are off, use their power buttons or BMCs: Proxmox then starts the guests of HA and those with onboot.',
+    wakeButton: 'Power on {node}',
+    status: 'Status',
+    clickPower: 'Power on the nodes, those with a Ceph monitor first',
+    clickFlags: 'Ceph > OSD > Manage Global Flags: clear the flags of the shutdown',
+    clickGuests: 'Start the guests that ran, in their start order',
+    clickHa: 'Datacenter > HA: arm HA',
+  },
+} as const
+
+type Context = PlanContext<object, typeof en>
+
+/** Undoes `cluster shutdown`. The plan is made from its record alone, because the cluster may be off. */
+export default defineCommand({
+  aliases: { es: ['encender', 'iniciar'] },
+  role: 'operator',
+  risk: 'changes',
+  needs: [reads.cluster],
+  workers: [clusterStart],
+  args: z.object({}),
+  text: {
+    en,
+    es: {
+      summary: 'Encender el clúster y dejarlo como estaba antes de cluster shutdown',
+      args: {},
+      words: {
+        title: 'Encender el clúster {cluster}',
+        running: 'Encendiendo el clúster {cluster}',
+        nodes: 'Nodos por encender',
+        redfish: 'BMC',
+        webhook: 'webhook',
+        lab: 'simulador',
+        wake: 'Wake-on-LAN',
+        person: 'Wake-on-LAN o a mano',
+        guests: 'Guests por iniciar',
+        later: 'Deshace el apagado del clúster que haya ocurrido hasta entonces. Si no hay uno, no cambia nada.',
+        limit: 'Cuando hay quórum, espera {minutes} minutos a los demás nodos y después sigue sin ellos.',
+        isUp: 'El clúster {cluster} ya está encendido',
+        isUpText: 'Todos los nodos están en línea y no queda ningún apagado por deshacer.',
+        unknownBefore: 'Quorum no apagó el clúster {cluster}',
+        someOff: 'Fuera de línea: {nodes}. Quorum no sabe qué funcionaba antes, así que no cambió nada.',
+        allOff:
+          'Ningún nodo responde. Quorum no sabe qué funcionaba antes, así que no cambió nada. Si los nodos están apagados, usa sus botones o sus BMC: Proxmox inicia entonces los guests de HA y los que tienen onboot.',
+        wakeButton: 'Encender {node}',
+        status: 'Estado',
+        clickPower: 'Enciende los nodos, primero los que tienen un monitor de Ceph',
+        clickFlags: 'Ceph > OSD > Manage Global Flags: quita los indicadores del apagado',
+        clickGuests: 'Inicia los guests que funcionaban, en su orden de inicio',
+        clickHa: 'Centro de datos > HA: arma HA',
+      },
+    },
+  },
+  phrases: {
+    en: [
+      '(start|power on|turn on|boot|wake up) the cluster',
+      '(start|power on) the whole cluster',
+      'power on all nodes',
+      'bring (everything|the cluster) back up',
+      'undo the cluster shutdown',
+    ],
+    es: [
+      '(encender|iniciar|arrancar|levantar|prender) el clúster',
+      'encender todo el clúster',
+      'encender todos los nodos',
+      'volver a encender todo',
+    ],
+  },
+  examples: [{ say: 'cluster start', answers: true }],
+  async plan(context) {
+    const { cluster, services, say, isForLater } = context
+    const job = clusterStart.job({ orderedBy: 'person' })
+    const plan = { title: say('title', { cluster }), running: say('running', { cluster }), node: noNode }
+
+    const record = await services.power.readShutdown(cluster)
+    if (!record || record.phase === 'started') {
+      if (!isForLater) return answerWithoutRecord(context)
+
+      const explain = { shell: ['pvecm status'], clicks: [say('clickPower'), say('clickGuests')] }
+      return run(job, { ...plan, shows: [], warnings: [say('later')], explain })
+    }
+
+    const warnings = [say('limit', { minutes: waitForOthersMinutes })]
+    const ups = await services.power.readUps(cluster)
+    if (ups.state === 'read' && ups.source === 'battery') warnings.push(describeUpsSource(ups, context.asker.language))
+
+    return run(job, {
+      ...plan,
+      shows: describeRecord(record, context),
+      warnings,
+      explain: explainRecord(record, context),
+    })
+  },
+})
+
+function describeRecord({ nodes, guests }: ShutdownRecord, { say, services, asker }: Context): Field[] {
+  const shutDown = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)
+  const withMeans = shutDown.map(({ name }) => `${name} (${say(services.drills.means(name).restore)})`)
+  const guestNames = listNames(groupByStartOrder(guests).flat(), services.words[asker.language])
+
+  return [...optionalField(say('nodes'), withMeans.join(', ')), ...optionalField(say('guests'), guestNames)]
+}
+
+function explainRecord({ guests, cephFlags, haChange }: ShutdownRecord, { say }: Context): Explanation {
+  const shell = ['pvecm status', ...cephFlags.map((flag) => `ceph osd unset ${flag}`)]
+  for (const { kind, vmid, node } of groupByStartOrder(guests).flat().slice(0, maxExplainedGuests)) {
+    shell.push(`pvesh create /nodes/${node}/${kind}/${vmid}/status/start`)
+  }
+  if (guests.length > maxExplainedGuests) shell.push('# …')
+  if (haChange === 'disarmed') shell.push('ha-manager crm-command arm-ha')
+
+  const clicks = [say('clickPower')]
+  if (cephFlags.length > 0) clicks.push(say('clickFlags'))
+  clicks.push(say('clickGuests'))
+  if (haChange === 'disarmed') clicks.push(say('clickHa'))
+  return { shell, clicks }
+}
+
+async function answerWithoutRecord({ proxmox, cluster, say, signal }: Context): Promise<Plan> {
+  const statusButton = commandButton('status', say('status'))
+  const title = say('unknownBefore', { cluster })
+
+  const status = await proxmox.clusterStatus({ signal, timeoutMs: statusTimeoutMs }).catch((error: unknown) => {
+    if (error instanceof Unreachable) return undefined
+    throw error
+  })
+  if (!status) return answer({ title, state: 'warning', text: say('allOff'), actions: [statusButton] })
+
+  const offline = status.members.filter(({ online }) => !online).map(({ name }) => name)
+  if (offline.length === 0) {
+    return answer({ title: say('isUp', { cluster }), text: say('isUpText'), actions: [statusButton] })
+  }
+
+  const wakeButtons = offline
+    .slice(0, maxWakeButtons)
+    .map((node) => commandButton(`node wake ${node}`, say('wakeButton', { node })))
+  const text = say('someOff', { nodes: offline.join(', ') })
+  return answer({ title, state: 'warning', text, actions: [...wakeButtons, statusButton] })
+}

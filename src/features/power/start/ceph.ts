@@ -1,0 +1,65 @@
+/** Waits until Ceph serves its data again, and clears the flags that the shutdown has set. */
+import { readCeph } from '../../../cluster/ceph/read.ts'
+import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
+import type { ShutdownRecord } from '../shutdown-record.ts'
+import { type StartContext, updateRecord, waitUntil } from './context.ts'
+
+export interface CephResult {
+  state: 'not-used' | 'serving' | 'not-serving'
+  clearedFlags: string[]
+  keptFlags: string[]
+}
+
+export const waitForCephMinutes = 10
+
+/** Its health says nothing here: the flags alone keep it at HEALTH_WARN. */
+function isServing({ hasActiveManager, pgStates, pgCount, upOsdCount }: CephStatus): boolean {
+  const areAllActive = pgStates.every(({ states }) => states.includes('active') && !states.includes('stale'))
+  return hasActiveManager && areAllActive && (pgCount === 0 || upOsdCount > 0)
+}
+
+export async function restoreCeph(
+  context: StartContext,
+  { cephFlags, nodes }: ShutdownRecord,
+  missingNodes: readonly string[],
+): Promise<CephResult> {
+  const usesCeph = cephFlags.length > 0 || nodes.some(({ isCephMonitor }) => isCephMonitor)
+  if (!usesCeph) return { state: 'not-used', clearedFlags: [], keptFlags: [] }
+
+  // The status is stored, so that the flags are decided once.
+  const ceph = await context.step('ceph', () => waitForCeph(context), 2)
+  if (ceph === 'not-serving') return { state: ceph, clearedFlags: [], keptFlags: cephFlags }
+
+  // Without noout, Ceph would copy all data of a missing node to the others after ten minutes.
+  const keepsNoout = missingNodes.length > 0 && ceph === 'lacks-osds'
+  const keptFlags = cephFlags.filter((flag) => flag === 'noout' && keepsNoout)
+  const clearedFlags = cephFlags.filter((flag) => !keptFlags.includes(flag))
+  for (const [index, flag] of clearedFlags.entries()) {
+    const isDone = async () => !(await context.proxmox.cephFlags()).includes(flag)
+    const send = () => context.proxmox.setCephFlag(flag, false)
+    await context.change('ceph', { call: `PUT /cluster/ceph/flags/${flag}`, id: `${flag}=0`, isDone, send }, 3 + index)
+  }
+
+  const setFlags = await context.proxmox.cephFlags()
+  const remainingFlags = cephFlags.filter((flag) => setFlags.includes(flag))
+  await updateRecord(context, () => ({ cephFlags: remainingFlags }))
+  return {
+    state: 'serving',
+    clearedFlags: clearedFlags.filter((flag) => !setFlags.includes(flag)),
+    keptFlags: remainingFlags,
+  }
+}
+
+async function waitForCeph(context: StartContext): Promise<'has-all-osds' | 'lacks-osds' | 'not-serving'> {
+  let lacksOsds = false
+  const checkCeph = async (): Promise<boolean> => {
+    const reading = await readCeph(context.proxmox)
+    if (reading.state !== 'running') return false
+
+    lacksOsds = reading.status.upOsdCount < reading.status.inOsdCount
+    return isServing(reading.status)
+  }
+
+  if (!(await waitUntil(context, checkCeph, waitForCephMinutes * 60_000))) return 'not-serving'
+  return lacksOsds ? 'lacks-osds' : 'has-all-osds'
+}

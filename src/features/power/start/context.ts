@@ -1,0 +1,67 @@
+/** The context of a job that starts a cluster, and its waits. Each wait ends when the battery needs the cluster to go down again. */
+import { z } from 'zod'
+import { Refused } from '../../../core/errors.ts'
+import type { RunContext } from '../../../core/worker.ts'
+import { expectClusterToStayOff } from '../expected-events.ts'
+import type { ShutdownRecord } from '../shutdown-record.ts'
+import type { startTexts } from './texts.ts'
+
+export const StartOrder = z.object({ orderedBy: z.enum(['person', 'ups']) })
+
+export type StartContext = RunContext<z.output<typeof StartOrder>, typeof startTexts.en>
+
+export const pollEveryMs = 2000
+const longestTaskMs = 24 * 3600_000
+
+/** A person may start a cluster on battery, but not keep the UPS rule from shutting it down: both jobs need the same lock. */
+async function mustYieldToBattery({ payload, power, job }: StartContext): Promise<boolean> {
+  const rule = power.findUpsRule(job.cluster)
+  if (payload.orderedBy === 'person' && !rule) return false
+
+  const ups = await power.readUps(job.cluster)
+  if (ups.state !== 'read' || ups.source !== 'battery') return false
+  if (payload.orderedBy === 'ups' || ups.isBatteryLow) return true
+
+  return rule !== undefined && ups.runtimeSeconds !== undefined && ups.runtimeSeconds * 1000 <= rule.runtimeLeftMs
+}
+
+/** @throws Refused `on-battery` */
+export async function requirePower(context: StartContext): Promise<void> {
+  if (!(await mustYieldToBattery(context))) return
+
+  await expectClusterToStayOff(context)
+  throw new Refused('on-battery')
+}
+
+export const isOnBattery = (error: unknown): boolean => error instanceof Refused && error.code === 'on-battery'
+
+/** Whether the condition was met in time. @throws Refused `on-battery` */
+export async function waitUntil(
+  context: StartContext,
+  isMet: () => Promise<boolean>,
+  withinMs: number,
+): Promise<boolean> {
+  const check = async (): Promise<'met' | undefined> => {
+    await requirePower(context)
+    return (await isMet()) ? 'met' : undefined
+  }
+  return (await context.until(check, { everyMs: pollEveryMs, withinMs })) === 'met'
+}
+
+/** Follows a task to its end. On battery it is left running. @throws Refused `on-battery`, or why the task has failed */
+export async function followTask(context: StartContext, step: 'guests' | 'stop', upid: string): Promise<void> {
+  let hasEnded = false
+  const following = context.follow(step, upid).finally(() => {
+    hasEnded = true
+  })
+  await Promise.race([following, waitUntil(context, async () => hasEnded, longestTaskMs).then(() => following)])
+}
+
+/** Takes out of the record what has been put back, so that a later start does not undo what people have changed since. */
+export async function updateRecord(
+  { power, job }: StartContext,
+  change: (record: ShutdownRecord) => Partial<ShutdownRecord>,
+): Promise<void> {
+  const record = await power.readShutdown(job.cluster)
+  if (record) await power.saveShutdown(job.cluster, { ...record, ...change(record) })
+}

@@ -1,0 +1,46 @@
+/** Starts or shuts down one guest of many, so that its failure does not end the job. */
+import { taskType } from '../../../cluster/guests/guest-job.ts'
+import { Refused, Unavailable } from '../../../core/errors.ts'
+import { redact } from '../../../core/redact.ts'
+import { toMessageError } from '../../../core/refusal.ts'
+import { PveError } from '../../../proxmox/errors.ts'
+import type { GuestRef } from '../../../proxmox/port.ts'
+import { followTask, isOnBattery, requirePower, type StartContext } from './context.ts'
+
+/** The round of a guest's task is its VMID, which is at least 100. Lower rounds are free for the step itself. */
+export async function startGuest(context: StartContext, { node, kind, vmid }: GuestRef): Promise<void> {
+  await requirePower(context)
+
+  const send = () => context.proxmox.guestPower({ node, kind, vmid }, 'start')
+  const task = { node, types: [taskType({ kind }, 'start'), 'hastart'], id: String(vmid), send }
+  await followTask(context, 'guests', await context.effect('guests', task, vmid))
+}
+
+/** It is never forced. `attempt` is 0 or 1. */
+export async function shutDownGuest(
+  context: StartContext,
+  { node, kind, vmid }: GuestRef,
+  { timeoutSeconds, attempt }: { timeoutSeconds: number; attempt: number },
+): Promise<void> {
+  await requirePower(context)
+
+  const send = () => context.proxmox.guestPower({ node, kind, vmid }, 'shutdown', { timeout: timeoutSeconds })
+  const task = { node, types: [taskType({ kind }, 'shutdown'), 'hastop'], id: String(vmid), send }
+  await followTask(context, 'stop', await context.effect('stop', task, 2 * vmid + attempt))
+}
+
+type GuestError = PveError | Refused | Unavailable
+
+/** Any other error ends the job or its attempt: a cancel, the battery, a cluster that does not answer. */
+export function concernsOneGuest(error: unknown): error is GuestError {
+  if (error instanceof Unavailable) return ['node-unreachable', 'outcome-unknown'].includes(error.code)
+  return error instanceof PveError || (error instanceof Refused && !isOnBattery(error))
+}
+
+/** Proxmox's own line, where there is one. */
+export function describeGuestError({ words, job }: StartContext, error: GuestError): string {
+  if (error instanceof PveError) return redact(error.text)
+
+  const { raw, says } = toMessageError(words, undefined, error, { job: job.id, command: 'cluster start' })
+  return raw ?? says
+}

@@ -1,0 +1,44 @@
+/** Reads the guests of a cluster that has just started, with a few requests for each node. */
+import { requestEach } from '../../../core/parallel.ts'
+import type { Guest, Proxmox, Task } from '../../../proxmox/port.ts'
+
+/** More than the task index of a node holds. */
+const maxTaskCount = 10_000
+
+export const isStartTask = ({ type }: Task): boolean => /^(?:qm|vz)start$/.test(type)
+export const isStopTask = ({ type }: Task): boolean => /^(?:qm|vz)(?:shutdown|stop)$/.test(type)
+export const hasSucceeded = ({ exit = '' }: Task): boolean => /^(?:OK|WARNINGS)/.test(exit)
+
+/** Whether the guest has a process on its node. */
+export const isRunning = (guest: Pick<Guest, 'status'> | undefined): boolean =>
+  guest !== undefined && guest.status !== 'stopped' && guest.status !== 'unknown'
+
+/**
+ * Those of these guests that exist, by VMID. Their nodes are asked, because the cluster's list is up to 10 s late, and keeps the last
+ * state of guests whose node is off. Such guests are `unknown`.
+ */
+export async function readGuests(proxmox: Proxmox, vmids: readonly number[]): Promise<Map<number, Guest>> {
+  const wanted = new Set(vmids)
+  const { guests, nodes } = await proxmox.resources()
+  const listed = guests.filter(({ vmid }) => wanted.has(vmid))
+  const offlineNodes = nodes.filter(({ status }) => status === 'offline').map(({ name }) => name)
+
+  const reachable = listed.filter(({ node }) => !offlineNodes.includes(node))
+  const lists = new Map(reachable.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
+  const answers = await requestEach([...lists.values()], ({ node, kind }) =>
+    proxmox.nodeGuests(node, kind).catch(() => []),
+  )
+  const currentByVmid = new Map(answers.flat().map((guest) => [guest.vmid, guest]))
+
+  const entries = listed.map((guest) => {
+    const { status = 'unknown', uptime = 0, name } = currentByVmid.get(guest.vmid) ?? {}
+    return [guest.vmid, { ...guest, status, uptime, name: name || guest.name }] as const
+  })
+  return new Map(entries)
+}
+
+/** The tasks of a node since a time on its clock, oldest first. */
+export async function readTasks(proxmox: Proxmox, node: string, sinceSeconds: number): Promise<Task[]> {
+  const newestFirst = await proxmox.tasks(node, { source: 'all', since: Math.floor(sinceSeconds), limit: maxTaskCount })
+  return newestFirst.toReversed().sort((a, b) => a.starttime - b.starttime)
+}

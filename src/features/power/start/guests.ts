@@ -1,0 +1,141 @@
+/** Starts the guests that ran before the shutdown, in their start order across all nodes. */
+import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
+import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { isSameGuestSince, readVmidEvents } from '../../../core/guests/guest-history.ts'
+import { requestEach } from '../../../core/parallel.ts'
+import type { Guest, Proxmox } from '../../../proxmox/port.ts'
+import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
+import type { CephResult } from './ceph.ts'
+import { type StartContext, waitUntil } from './context.ts'
+import { concernsOneGuest, describeGuestError, startGuest } from './guest-power.ts'
+import { isRunning, isStartTask, isStopTask, readGuests } from './guest-states.ts'
+import { type FindMissingStorage, watchStorages } from './storages.ts'
+
+/** Why a guest was not started. `gone`: it was deleted, and its VMID may be another guest's by now. */
+export type Obstacle =
+  | { vmid: number; kind: 'gone' }
+  | { vmid: number; kind: 'node-off'; node: string }
+  | { vmid: number; kind: 'no-storage'; storage: string }
+  | { vmid: number; kind: 'failed'; why: string }
+
+interface Start {
+  context: StartContext
+  missingNodes: readonly string[]
+  findMissingStorage: FindMissingStorage
+  /** HA was told to stop these, and stops even one that still runs until it is told otherwise. */
+  stoppedByHa: ReadonlySet<number>
+}
+
+/** HA works in rounds of 10 s, and after a boot it may wait two minutes for its locks. */
+const runsWithinMs = 5 * 60_000
+const taskEndsWithinMs = 5 * 60_000
+
+export async function startGuests(
+  context: StartContext,
+  record: ShutdownRecord,
+  { missingNodes, ceph }: { missingNodes: readonly string[]; ceph: CephResult },
+): Promise<Obstacle[]> {
+  const { proxmox } = context
+  const goneVmids = await findGoneGuests(proxmox, record)
+  const obstacles = [...goneVmids].map((vmid): Obstacle => ({ vmid, kind: 'gone' }))
+
+  const findMissingStorage = await watchStorages(context, ceph)
+  const start = { context, missingNodes, findMissingStorage, stoppedByHa: await readStoppedByHa(proxmox, record) }
+  const groups = groupByStartOrder(record.guests.filter(({ vmid }) => !goneVmids.has(vmid)))
+  for (const [index, group] of groups.entries()) {
+    obstacles.push(...(await startGroup(start, group)))
+    if (index < groups.length - 1) await waitForUpDelays(context, group)
+  }
+  return obstacles
+}
+
+async function findGoneGuests(proxmox: Proxmox, { guests, seenAtSeconds }: ShutdownRecord): Promise<Set<number>> {
+  const resources = await proxmox.resources()
+  const kindByVmid = new Map(resources.guests.map(({ vmid, kind }) => [vmid, kind]))
+  const eventsByVmid = await readVmidEvents(proxmox, resources, listVmids(guests))
+
+  const isSame = ({ vmid, kind, stoppedAtSeconds }: RecordedGuest): boolean =>
+    kindByVmid.get(vmid) === kind && isSameGuestSince(eventsByVmid.get(vmid)!, stoppedAtSeconds ?? seenAtSeconds)
+  return new Set(listVmids(guests.filter((guest) => !isSame(guest))))
+}
+
+export const listVmids = (guests: readonly { vmid: number }[]): number[] => guests.map(({ vmid }) => vmid)
+
+/** The guests that a shutdown before Proxmox VE 9.2 has left in the HA state `stopped`. */
+export async function readStoppedByHa(proxmox: Proxmox, { haChange }: ShutdownRecord): Promise<Set<number>> {
+  if (haChange !== 'guests-stopped') return new Set()
+
+  const stopped = (await proxmox.haResources()).filter(({ state }) => state === 'stopped')
+  return new Set(stopped.map(({ sid }) => vmidOfSid(sid)))
+}
+
+async function startGroup(start: Start, group: readonly RecordedGuest[]): Promise<Obstacle[]> {
+  const { context } = start
+  const vmids = listVmids(group)
+  await waitForPowerTasks(context, vmids)
+
+  const guests = await readGuests(context.proxmox, vmids)
+  const results = await requestEach(vmids, (vmid) => tryToStart(start, vmid, guests.get(vmid)))
+  const obstacles = results.filter((result) => result !== 'started')
+
+  // A start fails if the node has begun its own in the same moment.
+  if (obstacles.some(({ kind }) => kind === 'failed')) await waitForPowerTasks(context, vmids)
+
+  const leftToHa = vmids.filter((vmid, index) => results[index] === 'started' && start.stoppedByHa.has(vmid))
+  if (leftToHa.length > 0) await waitUntil(context, () => hasHaStarted(context.proxmox, leftToHa), runsWithinMs)
+  return obstacles
+}
+
+async function hasHaStarted(proxmox: Proxmox, vmids: readonly number[]): Promise<boolean> {
+  const guests = await readGuests(proxmox, vmids)
+  return [...guests.values()].every((guest) => isRunning(guest) || guest.haState === 'error')
+}
+
+/** A node may be starting one of these guests itself, and a shutdown that was cancelled may still be stopping one. */
+async function waitForPowerTasks(context: StartContext, vmids: readonly number[]): Promise<void> {
+  const wanted = new Set(vmids)
+  const areTasksOver = async (): Promise<boolean> => {
+    const [tasks, { members }] = await Promise.all([context.proxmox.clusterTasks(), context.proxmox.clusterStatus()])
+    const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+    const running = tasks.filter(({ endtime, node }) => endtime === undefined && onlineNodes.includes(node))
+    return !running.some((task) => wanted.has(Number(task.id)) && (isStartTask(task) || isStopTask(task)))
+  }
+  await waitUntil(context, areTasksOver, taskEndsWithinMs)
+}
+
+async function tryToStart(start: Start, vmid: number, guest: Guest | undefined): Promise<Obstacle | 'started'> {
+  const { context, missingNodes, findMissingStorage, stoppedByHa } = start
+  if (!guest) return { vmid, kind: 'gone' }
+  if (guest.status === 'unknown' && missingNodes.includes(guest.node))
+    return { vmid, kind: 'node-off', node: guest.node }
+  if (isRunning(guest) && !stoppedByHa.has(vmid)) return 'started'
+
+  try {
+    const storage = await findMissingStorage(guest)
+    if (storage !== undefined) return { vmid, kind: 'no-storage', storage }
+
+    // Its node may have started it meanwhile.
+    const needsStart = stoppedByHa.has(vmid) || !isRunning(await context.proxmox.guestState(guest))
+    if (needsStart) await startGuest(context, guest)
+    return 'started'
+  } catch (error) {
+    if (!concernsOneGuest(error)) throw error
+    return { vmid, kind: 'failed', why: describeGuestError(context, error) }
+  }
+}
+
+/** The `up` of a guest counts from its start, whoever has started it. */
+async function waitForUpDelays(context: StartContext, group: readonly RecordedGuest[]): Promise<void> {
+  const delayed = group.filter(({ startup }) => startup.upSeconds)
+  if (delayed.length === 0) return
+
+  const haveDelaysPassed = async (): Promise<boolean> => {
+    const guests = await readGuests(context.proxmox, listVmids(delayed))
+    return delayed.every(({ vmid, startup: { upSeconds = 0 } }) => {
+      const guest = guests.get(vmid)
+      return !guest || !isRunning(guest) || guest.uptime >= upSeconds
+    })
+  }
+  const longestSeconds = Math.max(...delayed.map(({ startup }) => startup.upSeconds ?? 0))
+  await waitUntil(context, haveDelaysPassed, longestSeconds * 1000 + runsWithinMs)
+}

@@ -1,0 +1,110 @@
+/** Powers on one node of a cluster that was shut down, by whatever means it has. */
+import { describeDeviceError, PowerDeviceError, switchOnByDevice } from '../../../cluster/nodes/power-device.ts'
+import { Refused, Unavailable } from '../../../core/errors.ts'
+import { OutcomeUnknown, PveError } from '../../../proxmox/errors.ts'
+import type { RecordedNode } from '../shutdown-record.ts'
+import type { StartContext } from './context.ts'
+import type { ClusterReturn } from './returned-nodes.ts'
+
+/**
+ * `on-its-way`: it has power, or will get it once it is off. `needs-sender`: another node must run to send its Wake-on-LAN packet.
+ * `by-hand`: Quorum cannot power it on, or has not shut it down.
+ */
+export type PowerOnResult =
+  | { state: 'on-its-way' | 'needs-sender' | 'by-hand' }
+  | { state: 'device-failed'; why: string }
+
+/** A webhook cannot tell whether its node is off. This long after the node has last answered, it is taken to be. */
+const offAfterMs = 2 * 60_000
+/** After a crash, a webhook is called again only if its node has not come up in this time. */
+const bootsWithinMs = 5 * 60_000
+
+export class NodeSwitch {
+  readonly #context: StartContext
+  readonly #node: RecordedNode
+  readonly #round: number
+  readonly #isAwake: () => Promise<boolean>
+  #lastSeenAtMs: number
+  #sent: PowerOnResult | undefined
+
+  /** `round` is that of the step `nodes`. `isAwake` says whether the cluster sees the node. */
+  constructor(context: StartContext, node: RecordedNode, options: { round: number; isAwake(): Promise<boolean> }) {
+    this.#context = context
+    this.#node = node
+    this.#round = options.round
+    this.#isAwake = options.isAwake
+    this.#lastSeenAtMs = node.commandedAtMs ?? 0
+  }
+
+  /** Notes that the node has not finished its shutdown. */
+  noteAwake(): void {
+    this.#lastSeenAtMs = Date.now()
+  }
+
+  /** Called again and again while the node is silent: one that was still shutting down has ignored the first time. */
+  async powerOn({ quorum }: ClusterReturn): Promise<PowerOnResult> {
+    const { drills, words } = this.#context
+    const { name, commandedAtMs } = this.#node
+    if (commandedAtMs === undefined) return { state: 'by-hand' }
+
+    const { restore: means, power: hasSwitch } = drills.means(name)
+    if (!hasSwitch && quorum === 'no-answer') return { state: 'needs-sender' }
+
+    try {
+      if (means === 'webhook') return await this.#callWebhookOnce()
+
+      const hasPower = means === 'redfish' && ['on', 'transitional'].includes(await drills.readPower(name))
+      if (!hasPower) await this.#sendRepeatably()
+      return { state: 'on-its-way' }
+    } catch (error) {
+      if (error instanceof PowerDeviceError) return { state: 'device-failed', why: describeDeviceError(error, words) }
+      return describeFailure(error)
+    }
+  }
+
+  /** A simple adapter may toggle the power with each request, so only one is sent, and only when the adapter can be reached. */
+  async #callWebhookOnce(): Promise<PowerOnResult> {
+    if (this.#sent) return this.#sent
+    if (Date.now() - this.#lastSeenAtMs < offAfterMs) return { state: 'on-its-way' }
+
+    await this.#context.drills.testPower(this.#node.name)
+    this.#sent = await this.#sendAudited(bootsWithinMs).then(() => ({ state: 'on-its-way' as const }), describeFailure)
+    return this.#sent
+  }
+
+  /** A BMC, the lab and Wake-on-LAN do nothing to a node that is on. The audit trail has the first time. */
+  async #sendRepeatably(): Promise<void> {
+    if (this.#sent) return this.#send()
+
+    await this.#sendAudited(0)
+    this.#sent = { state: 'on-its-way' }
+  }
+
+  async #sendAudited(showsWithinMs: number): Promise<void> {
+    const { change, drills } = this.#context
+    const { name } = this.#node
+    const call = drills.means(name).power ? `power ${name} on` : `POST /nodes/${name}/wakeonlan`
+    const effect = { call, id: name, isDone: this.#isAwake, send: () => this.#send(), showsWithinMs }
+    await change('nodes', effect, this.#round)
+  }
+
+  async #send(): Promise<void> {
+    const { drills, proxmox } = this.#context
+    const { name } = this.#node
+
+    // The lab has a switch for every node, and often no node that could send a packet.
+    if (drills.means(name).power) await switchOnByDevice(this.#context, name)
+    else await proxmox.wakeHost(name, { avoid: [name] })
+  }
+}
+
+function describeFailure(error: unknown): PowerOnResult {
+  // The node that was to send the packet has not answered.
+  if (error instanceof Unavailable || error instanceof OutcomeUnknown) return { state: 'needs-sender' }
+  if (error instanceof PveError) return { state: 'by-hand' }
+  if (!(error instanceof Refused)) throw error
+
+  return error.code === 'power-device'
+    ? { state: 'device-failed', why: String(error.values.why) }
+    : { state: 'by-hand' }
+}

@@ -1,0 +1,118 @@
+/** Reads back what a start has achieved, and works out what the record still owes. */
+import { requestEach } from '../../../core/parallel.ts'
+import type { Guest, Proxmox } from '../../../proxmox/port.ts'
+import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
+import type { CephResult } from './ceph.ts'
+import { hasSucceeded, isRunning, isStartTask, isStopTask, readGuests, readTasks } from './guest-states.ts'
+import { listVmids, type Obstacle } from './guests.ts'
+import type { HaResult } from './ha.ts'
+import type { UnwantedGuest } from './onboot.ts'
+
+/** What the steps of a start have stored. */
+export interface StepResults {
+  missingNodes: string[]
+  ceph: CephResult
+  obstacles: Obstacle[]
+  unwanted: UnwantedGuest[]
+  ha: HaResult
+}
+
+export interface RunningGuest extends RecordedGuest {
+  /** From the beginning of its shutdown to the end of its start. The boot of its operating system comes on top. */
+  downtimeSeconds: number | 'unknown' | 'never-stopped'
+}
+
+export interface StartReport extends Pick<StepResults, 'missingNodes' | 'ceph' | 'ha'> {
+  running: RunningGuest[]
+  /** Without an obstacle, a guest was started and does not run. */
+  notRunning: (RecordedGuest & { obstacle: Obstacle | undefined })[]
+  gone: RecordedGuest[]
+  stoppedAgain: UnwantedGuest[]
+  stillRunning: UnwantedGuest[]
+  /** These were off, on nodes that have not booted yet. */
+  offVmidsOfMissingNodes: number[]
+}
+
+export async function readReport(proxmox: Proxmox, record: ShutdownRecord, results: StepResults): Promise<StartReport> {
+  const { missingNodes, ceph, ha, obstacles, unwanted } = results
+  const guests = await readGuests(proxmox, [...listVmids(record.guests), ...record.offVmids])
+  const obstacleByVmid = new Map(obstacles.map((obstacle) => [obstacle.vmid, obstacle]))
+
+  const isGone = ({ vmid }: RecordedGuest): boolean => !guests.has(vmid) || obstacleByVmid.get(vmid)?.kind === 'gone'
+  const runs = ({ vmid }: { vmid: number }): boolean => isRunning(guests.get(vmid))
+  const existing = record.guests.filter((guest) => !isGone(guest))
+  const running = existing.filter(runs)
+  const notRunning = existing.filter((guest) => !runs(guest))
+
+  return {
+    missingNodes,
+    ceph,
+    ha,
+    running: await addDowntimes(proxmox, { ...record, guests: running }, guests),
+    notRunning: notRunning.map((guest) => ({ ...guest, obstacle: obstacleByVmid.get(guest.vmid) })),
+    gone: record.guests.filter(isGone),
+    stoppedAgain: unwanted.filter(({ vmid }) => guests.get(vmid)?.status === 'stopped'),
+    stillRunning: unwanted.filter(runs),
+    offVmidsOfMissingNodes: record.offVmids.filter((vmid) => missingNodes.includes(guests.get(vmid)?.node ?? '')),
+  }
+}
+
+async function addDowntimes(
+  proxmox: Proxmox,
+  { guests, seenAtSeconds }: ShutdownRecord,
+  currentByVmid: ReadonlyMap<number, Guest>,
+): Promise<RunningGuest[]> {
+  const nodes = [...new Set(guests.map(({ vmid }) => currentByVmid.get(vmid)!.node))]
+  if (nodes.length === 0) return []
+
+  const nowSeconds = await proxmox.nodeTime(nodes[0]!)
+  const startedAtByVmid = await readStartTimes(proxmox, nodes, seenAtSeconds)
+
+  const measure = ({ vmid, stoppedAtSeconds }: RecordedGuest): RunningGuest['downtimeSeconds'] => {
+    const startedAtSeconds = startedAtByVmid.get(vmid)
+    if (startedAtSeconds === undefined) {
+      const upSinceSeconds = nowSeconds - currentByVmid.get(vmid)!.uptime
+      return upSinceSeconds <= (stoppedAtSeconds ?? seenAtSeconds) ? 'never-stopped' : 'unknown'
+    }
+
+    const isMeasurable = stoppedAtSeconds !== undefined && startedAtSeconds >= stoppedAtSeconds
+    return isMeasurable ? startedAtSeconds - stoppedAtSeconds : 'unknown'
+  }
+  return guests.map((guest) => ({ ...guest, downtimeSeconds: measure(guest) }))
+}
+
+/** When each guest was started after its last stop. Further starts belong to migrations. */
+async function readStartTimes(proxmox: Proxmox, nodes: string[], sinceSeconds: number): Promise<Map<number, number>> {
+  const lists = await requestEach(nodes, (node) => readTasks(proxmox, node, sinceSeconds).catch(() => []))
+  const tasks = lists.flat().filter(hasSucceeded)
+
+  const startedAtByVmid = new Map<number, number>()
+  for (const task of tasks.sort((a, b) => a.starttime - b.starttime)) {
+    const vmid = Number(task.id)
+    if (isStopTask(task)) startedAtByVmid.delete(vmid)
+    if (isStartTask(task) && !startedAtByVmid.has(vmid)) startedAtByVmid.set(vmid, task.endtime ?? task.starttime)
+  }
+  return startedAtByVmid
+}
+
+const isHaPending = (ha: HaResult): boolean => ha === 'held' || ha === 'not-armed-yet'
+
+/** What a later `cluster start` has to finish. */
+export function findOwed(record: ShutdownRecord, report: StartReport): Partial<ShutdownRecord> {
+  const owedVmids = new Set(listVmids(report.notRunning))
+  const guests = record.guests.filter(({ vmid }) => owedVmids.has(vmid))
+
+  const areHaGuestsOwed = report.ha === 'restored' && guests.some(({ isHaManaged }) => isHaManaged)
+  const haChange = isHaPending(report.ha) || areHaGuestsOwed ? record.haChange : 'none'
+
+  return {
+    guests,
+    haChange,
+    offVmids: report.offVmidsOfMissingNodes,
+    phase: isUnfinished(report) ? 'starting' : 'started',
+  }
+}
+
+export function isUnfinished({ missingNodes, notRunning, ceph, ha }: StartReport): boolean {
+  return missingNodes.length > 0 || notRunning.length > 0 || ceph.keptFlags.length > 0 || isHaPending(ha)
+}

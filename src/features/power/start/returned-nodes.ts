@@ -1,0 +1,59 @@
+/** Tells the nodes that have come back from a shutdown from those that are still going down, since both answer. */
+import { requestEach } from '../../../core/parallel.ts'
+import { CertificateMismatch, CertificateUntrusted } from '../../../proxmox/errors.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
+import type { RecordedNode, ShutdownRecord } from '../shutdown-record.ts'
+
+/** `without-api`: the cluster sees it, so it boots or shuts down. `silent`: nothing is seen of it. */
+export type NodeReturn = 'back' | 'going-down' | 'without-api' | 'silent'
+
+export interface ClusterReturn {
+  /** `no-answer`: no node answers at all. */
+  quorum: 'quorate' | 'not-quorate' | 'no-answer'
+  /** In the order of the record. A node that was removed from the cluster is left out. */
+  nodes: (RecordedNode & { state: NodeReturn })[]
+}
+
+/** A node that still answers this long after its command has never got it. Its last guest gets three minutes to stop. */
+const goesDownWithinMs = 5 * 60_000
+const answerWithinMs = 5000
+
+export async function readClusterReturn(proxmox: Proxmox, record: ShutdownRecord): Promise<ClusterReturn> {
+  const status = await proxmox.clusterStatus().catch(ignoreSilence)
+  if (!status) return { quorum: 'no-answer', nodes: record.nodes.map((node) => ({ ...node, state: 'silent' })) }
+
+  // For a moment after its boot, a member of a cluster answers as if it were alone.
+  const isQuorate = status.cluster?.quorate ?? record.nodes.length === 1
+  const isOnlineByName = new Map(status.members.map(({ name, online }) => [name, online]))
+  const members = record.nodes.filter(({ name }) => !isQuorate || isOnlineByName.has(name))
+
+  const nodes = await requestEach(members, async (node) => {
+    const state: NodeReturn = isOnlineByName.get(node.name) ? await readOnlineNode(proxmox, node, record) : 'silent'
+    return { ...node, state }
+  })
+  return { quorum: isQuorate ? 'quorate' : 'not-quorate', nodes }
+}
+
+async function readOnlineNode(proxmox: Proxmox, node: RecordedNode, record: ShutdownRecord): Promise<NodeReturn> {
+  const boot = await readBoot(proxmox, node.name).catch(ignoreSilence)
+  if (!boot) return 'without-api'
+  if (node.commandedAtMs === undefined) return 'back'
+
+  const hasBooted = boot.atSeconds > (node.commandedAtSeconds ?? record.seenAtSeconds)
+  const hasMissedCommand = Date.now() - node.commandedAtMs > goesDownWithinMs
+  return hasBooted || hasMissedCommand ? 'back' : 'going-down'
+}
+
+/** When a node has booted, on its own clock. */
+export async function readBoot(proxmox: Proxmox, node: string): Promise<{ atSeconds: number; uptimeSeconds: number }> {
+  // The clock is read first, so that a slow answer never makes the boot look later than it was.
+  const nowSeconds = await proxmox.nodeTime(node, { timeoutMs: answerWithinMs })
+  const { uptime } = await proxmox.hostStatus(node, { timeoutMs: answerWithinMs })
+  return { atSeconds: nowSeconds - uptime, uptimeSeconds: uptime }
+}
+
+/** A node with a wrong certificate has answered, and waiting does not mend that. */
+function ignoreSilence(error: unknown): undefined {
+  if (error instanceof CertificateMismatch || error instanceof CertificateUntrusted) throw error
+  return undefined
+}

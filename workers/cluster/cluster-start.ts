@@ -1,0 +1,75 @@
+import { nooutNeed } from '../../src/cluster/ceph/noout.ts'
+import { disarmedState } from '../../src/cluster/guests/ha-state.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import { expectClusterToStart } from '../../src/features/power/expected-events.ts'
+import { restoreCeph } from '../../src/features/power/start/ceph.ts'
+import { requirePower, StartOrder, updateRecord } from '../../src/features/power/start/context.ts'
+import { startGuests } from '../../src/features/power/start/guests.ts'
+import { restoreHa } from '../../src/features/power/start/ha.ts'
+import { bringNodesBack } from '../../src/features/power/start/nodes.ts'
+import { stopUnwantedGuests } from '../../src/features/power/start/onboot.ts'
+import { findOwed, readReport } from '../../src/features/power/start/report.ts'
+import { describeReport } from '../../src/features/power/start/result-card.ts'
+import { startTexts } from '../../src/features/power/start/texts.ts'
+
+/** The card of a failed start must not wait long for a cluster that is off. */
+const leftoversTimeoutMs = 3000
+
+/**
+ * Puts a cluster back as it was before `cluster shutdown`. It begins while no node answers. What it cannot put back stays in the
+ * record of the shutdown, for the next start.
+ */
+export default defineWorker({
+  payload: StartOrder,
+  needs: [
+    reads.cluster,
+    reads.storages,
+    nooutNeed,
+    { path: '/', privileges: ['Sys.Console'] },
+    { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] },
+    { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
+  ],
+  locks: () => ['power'],
+  // A guest whose start is interrupted is killed.
+  unstoppable: true,
+  text: startTexts,
+  async run(context) {
+    const { payload, job, power, proxmox, step, say } = context
+    const { cluster } = job
+
+    // The job keeps a copy, because it takes out of the record what it has put back.
+    const record = await step('read', () => power.readShutdown(cluster))
+    if (!record || record.phase === 'started') return { values: { cluster }, isSkipped: true }
+    if (payload.orderedBy === 'ups' && record.orderedBy !== 'ups') {
+      return { title: say('notByUps', { cluster }), isSkipped: true }
+    }
+
+    await expectClusterToStart(context)
+    await requirePower(context)
+
+    const missingNodes = await step('nodes', () => bringNodesBack(context, record))
+    const ceph = await step('ceph', () => restoreCeph(context, record, missingNodes))
+    const obstacles = await step('guests', () => startGuests(context, record, { missingNodes, ceph }))
+    const unwanted = await step('stop', () => stopUnwantedGuests(context, record))
+    const ha = await step('ha', () => restoreHa(context, record, obstacles))
+
+    return step('check', async () => {
+      const report = await readReport(proxmox, record, { missingNodes, ceph, obstacles, unwanted, ha })
+      await updateRecord(context, () => findOwed(record, report))
+      return describeReport(report, context)
+    })
+  },
+  async leftovers({ proxmox, say }) {
+    const options = { timeoutMs: leftoversTimeoutMs }
+    const [entries, flags] = await Promise.all([
+      proxmox.haStatus(options).catch(() => []),
+      proxmox.cephFlags(options).catch((): string[] => []),
+    ])
+
+    const lines = [say('left')]
+    if (disarmedState({ entries })) lines.push(say('leftDisarmed'))
+    if (flags.includes('noout')) lines.push(say('flagsKept', { flags: 'noout' }))
+    return lines
+  },
+})
