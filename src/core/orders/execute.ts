@@ -20,7 +20,7 @@ import { convertArguments, listMissingArguments } from '../parsing/parse.ts'
 import { hashEssentials } from './agreed-plan.ts'
 import { askToConfirm } from './approvals.ts'
 import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from './order.ts'
-import { auditOrder, planForReaders, planHash, withProgress } from './planning.ts'
+import { auditOrder, planForReaders, planHash, readPlanClock, withProgress } from './planning.ts'
 import { readOrder } from './read-order.ts'
 import { locateOrder } from './rights.ts'
 import { describeQueuedJob, dueFields } from './schedule.ts'
@@ -174,7 +174,7 @@ async function prepareJob(
 ): Promise<OrderedJob> {
   // Proxmox dates its tasks by the node's clock, so the time of the order is converted to that clock.
   const waitedSeconds = Math.max(0, services.now() - order.askedAt) / 1000
-  const nodeNowSeconds = await services.clusters.get(order.cluster).nodeTime(plan.node)
+  const nodeNowSeconds = await readPlanClock(order, plan, services)
   const guests = await readPlannedGuests(order, plan.job, services)
 
   const fields: Field[] = [...dueFields(order), ...planFields(plan, services.words[order.language])]

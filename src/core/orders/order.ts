@@ -126,6 +126,9 @@ export interface OrderedJob extends Order, Approved {
   since: number
 }
 
+/** The `node` of a job that begins while its cluster may be off. No node is asked for the time: the job is dated by Quorum's clock. */
+export const noNode = ''
+
 /** The id of the job that an order becomes. Its retries have ids of their own: `j-1`, `j-1-r1`, `j-1-r2`. */
 export const jobIdOf = ({ card, run = 0 }: Pick<Order, 'card' | 'run'>): string =>
   `j-${card.replace(/^[a-z]-/, '')}${run === 0 ? '' : `-r${run}`}`

@@ -1,7 +1,7 @@
 import type { AuditEntry } from '../audit.ts'
 import { shortTitle, showOnCard } from '../cards/order-card.ts'
 import { CardStage } from '../cards/outbox.ts'
-import type { ChangePlan, Plan } from '../command.ts'
+import type { ChangePlan, Plan, RunPlan } from '../command.ts'
 import { Unavailable } from '../errors.ts'
 import type { DispatchServices } from '../events.ts'
 import { withCurrentGuests } from '../guests/current-guests.ts'
@@ -10,7 +10,7 @@ import { fill } from '../language.ts'
 import { refuseUnlessItCanWait } from '../parsing/due-order.ts'
 import { convertArguments } from '../parsing/parse.ts'
 import type { ProxmoxPort } from '../ports.ts'
-import type { Order } from './order.ts'
+import { noNode, type Order } from './order.ts'
 import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
 import { isBeforeDue } from './schedule.ts'
 
@@ -87,6 +87,15 @@ export async function withProgress<T>(order: Order, services: DispatchServices, 
   } finally {
     clearTimeout(timer)
   }
+}
+
+/** The time on the clock that dates the job of a plan, in seconds. */
+export async function readPlanClock(
+  { cluster }: Order,
+  { node }: RunPlan,
+  services: DispatchServices,
+): Promise<number> {
+  return node === noNode ? services.now() / 1000 : services.clusters.get(cluster).nodeTime(node)
 }
 
 /** Identifies what people confirm and approve: if the plan changes in a way that matters, so does its hash. */

@@ -1,6 +1,7 @@
 // An effect is one request by which a job changes Proxmox. Its intent is the stored note that it is about to be sent.
 import type { AuditEntry } from '../../core/audit.ts'
 import { LostJob, Unavailable } from '../../core/errors.ts'
+import { noNode } from '../../core/orders/order.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { ChangeEffect, TaskEffect } from '../../core/worker.ts'
 import { withSendCheck } from '../../proxmox/http/send-check.ts'
@@ -274,15 +275,14 @@ export class Effects {
     // The order was dated by the clock of `record.node`.
     if (node === record.node) return record.since
 
+    const readDatingNodeTime = async () => (record.node === noNode ? undefined : proxmox().nodeTime(record.node))
     const [datingNodeTime, nodeTime] = await Promise.all([
-      proxmox()
-        .nodeTime(record.node)
-        .catch(() => undefined),
+      readDatingNodeTime().catch(() => undefined),
       client.nodeTime(node),
     ])
     if (datingNodeTime !== undefined) return record.since + nodeTime - datingNodeTime - clockSlackSeconds
 
-    // That node is offline, so the age of the order is taken from the clock of this host.
+    // That node is offline, or there is none, so the age of the order is taken from the clock of this host.
     const ageSeconds = (ports.now() - record.askedAt) / 1000
     return nodeTime - ageSeconds - hostSlackSeconds
   }

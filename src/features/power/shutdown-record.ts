@@ -32,6 +32,8 @@ export interface RecordedNode {
   isCephMonitor: boolean
   /** Stored before the command is sent. Quorum has not shut down a node that lacks it. */
   commandedAtMs?: number
+  /** The same moment on the clock of Proxmox. The node is back once it has booted after it. */
+  commandedAtSeconds?: number
 }
 
 /** `disarmed`: with the mode `ignore`. `guests-stopped`: before 9.2, the state of the HA guests was set to `stopped`. */
