@@ -1,6 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
+import type { UpsConfig } from '../config/assemble.ts'
 import type { ClockReading } from './lab-time.ts'
 
 /** Sent to the child over its private channel, so that no secret is in a file or in the environment. */
@@ -11,6 +12,7 @@ export interface LabSettings {
     read: { id: string; secret: string }
     access: { id: string; secret: string }
     ca: string
+    ups: UpsConfig
   }
   hosts: { name: string; endpoint: string }[]
   /** Used only by the worker. */

@@ -7,6 +7,8 @@ import { loadConfig, readEnvironment } from '../config.ts'
 import { startPrivateRedis } from '../engine/store/private-redis.ts'
 import { nextUpdates } from '../simulator/model/packages.ts'
 import { type RunningSim, type SimOptions, startSim } from '../simulator/sim.ts'
+import type { UpsSettings } from '../simulator/ups/model.ts'
+import { startUps } from '../simulator/ups/nut-server.ts'
 import { LabChild, type LabSettings } from './lab-child.ts'
 import { onBuild } from './on-build.ts'
 
@@ -15,6 +17,15 @@ interface LabOptions {
   /** Restarts the bot and the worker after each build. */
   isWatching: boolean
   print: (line: string) => void
+}
+
+const upsRule = { runtimeLeftMs: 600_000, countdownMs: 30_000, forceAfterMs: 60_000, stableForMs: 20_000 }
+
+/** The countdown begins 15 seconds after a power cut, and the battery outlasts the shutdown at any speed of the clock. */
+const battery: Partial<UpsSettings> = {
+  fullRuntimeSeconds: upsRule.runtimeLeftMs / 1000 + 15,
+  rechargeSeconds: 60,
+  pace: 'real',
 }
 
 /**
@@ -30,6 +41,7 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
   const redis = environment.redis ? undefined : await startPrivateRedis({ dir: folder, kind: 'lab' })
   const sim = await startSim(options.simulator)
   for (const node of sim.cluster.nodes) node.updates = nextUpdates(sim.cluster, node)
+  const ups = await startUps(sim.cluster, battery)
 
   const ca = join(folder, 'pve-root-ca.pem')
   writeFileSync(ca, sim.ca)
@@ -44,6 +56,7 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
       read: sim.readToken,
       access: sim.accessToken,
       ca,
+      ups: { address: ups.address, name: ups.name, shutdown: upsRule },
     },
     hosts: sim.cluster.nodes.map(({ name }, i) => ({ name, endpoint: sim.endpoints[i]! })),
     rootPassword: sim.root.password,
@@ -76,6 +89,7 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
     async close() {
       stopWatching?.()
       await Promise.all([bot.stop(), worker.stop()])
+      await ups.close()
       await sim.close()
       await redis?.stop()
     },

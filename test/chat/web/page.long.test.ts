@@ -532,6 +532,21 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await move({ reducedMotion: 'reduce' })).toBeUndefined()
   })
 
+  test('the switch for the mains is there only with a UPS, and shows its state', async () => {
+    const page = await open()
+    await page.getByRole('button', { name: 'Reset lab' }).waitFor()
+    expect(await page.getByText('UPS').count()).toBe(0)
+
+    fixture.lab = { ...demoLab(), ups: { mains: 'on', chargePercent: 100 } }
+    await page.getByRole('button', { name: 'Cut the mains' }).click()
+    await posted('/api/lab/ups').toEqual([{ mains: 'off' }])
+
+    fixture.lab.ups = { mains: 'off', chargePercent: 80 }
+    await page.getByText('UPS on battery, 80 %').waitFor()
+    await page.getByRole('button', { name: 'Restore the mains' }).click()
+    await posted('/api/lab/ups').toEqual([{ mains: 'off' }, { mains: 'on' }])
+  })
+
   test('the switches of the lab', async () => {
     const page = await open()
     const node = page.locator('[data-node=pve1]')

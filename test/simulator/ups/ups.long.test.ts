@@ -46,8 +46,8 @@ test('the battery lasts longer with fewer nodes', async () => {
   expect(await readNutUps(ups)).toMatchObject({ runtimeSeconds: 150 })
 })
 
-test('an empty battery cuts the power of every node', async () => {
-  const { ups, clock, listPower } = await startCluster()
+test('an empty battery cuts the power of every node, and none starts until the mains are back', async () => {
+  const { ups, clock, post, listPower } = await startCluster()
   ups.change({ mains: 'off', runtimeSeconds: 5 })
 
   await clock.advance(4)
@@ -55,6 +55,12 @@ test('an empty battery cuts the power of every node', async () => {
   await clock.advance(2)
   expect(listPower()).toEqual(['off', 'off', 'off'])
   expect(await readNutUps(ups)).toEqual({ state: 'unknown', fault: 'switched-off' })
+
+  await post('nodes/pve1', { power: 'on' })
+  expect(listPower()).toEqual(['off', 'off', 'off'])
+  expect(await (await post('ups', { mains: 'on' })).json()).toMatchObject({ ups: { mains: 'on', chargePercent: 0 } })
+  await post('nodes/pve1', { power: 'on' })
+  expect(listPower()).toEqual(['booting', 'off', 'off'])
 })
 
 test('a battery at the real pace outlasts a fast clock', async () => {

@@ -32,8 +32,15 @@ export interface Lab {
   guests: LabGuest[]
   storages: LabStorage[]
   tasks: LabTask[]
+  /** A student's cluster has none. */
+  ups?: LabUps
   /** Only a student's cluster has it: GET /api/classroom/lab. */
   course?: CourseState
+}
+
+export interface LabUps {
+  mains: 'on' | 'off'
+  chargePercent: number
 }
 
 export interface LabNode {

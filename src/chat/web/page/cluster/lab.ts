@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { html } from '../html.ts'
 import { usePage } from '../page-context.ts'
 import { Segments } from '../sidebar.ts'
-import type { Lab, LabNode, PanelNode, PanelQuorum } from '../wire.ts'
+import type { Lab, LabNode, LabUps, PanelNode, PanelQuorum } from '../wire.ts'
 import { ClusterIcon, type ClusterIconName } from './icons.ts'
 import { useClusterWords } from './texts.ts'
 
@@ -51,6 +51,14 @@ export function Switches({ node, changeLab }: { node: LabNode; changeLab: Change
   </div>`
 }
 
+/** Cuts and restores the mains that feed the UPS of all nodes. */
+function Mains({ ups, changeLab }: { ups: LabUps; changeLab: ChangeLab }): VNode {
+  const { state, action } = useClusterWords().mains[ups.mains]
+  const toggle = () => changeLab('ups', { mains: ups.mains === 'on' ? 'off' : 'on' })
+  return html`<div class="mains"><span class="segments-label">${state}, ${ups.chargePercent} %</span>
+    <button type="button" class="button" onClick=${toggle}><${ClusterIcon} name="power" />${action}</button></div>`
+}
+
 const speeds = [1, 10, 50]
 const scenarios = ['cluster', 'empty', 'azuay', 'odd', 'ceph']
 
@@ -60,6 +68,7 @@ export function Controls({ lab, changeLab }: { lab: Lab; changeLab: ChangeLab })
     <div class="clock"><span class="segments-label">${words.clock}</span><${Clock} now=${lab.clock.now} /></div>
     <${Segments} label=${words.speed} value=${String(lab.clock.speed)} onChange=${(speed: string) => changeLab('clock', { speed: Number(speed) })}
       options=${speeds.map((speed) => ({ value: String(speed), label: `${speed}×` }))} />
+    ${lab.ups && html`<${Mains} ups=${lab.ups} changeLab=${changeLab} />`}
     ${!lab.course && html`<${Reset} scenario=${lab.scenario} changeLab=${changeLab} />`}
   </div>`
 }

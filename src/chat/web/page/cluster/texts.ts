@@ -11,6 +11,10 @@ const en = {
   powerOn: 'Power on',
   cutNetwork: 'Cut network',
   mendNetwork: 'Restore network',
+  mains: {
+    on: { state: 'UPS on mains power', action: 'Cut the mains' },
+    off: { state: 'UPS on battery', action: 'Restore the mains' },
+  },
   guests: 'Guests',
   noGuests: 'no guests',
   guestStates: {
@@ -72,6 +76,10 @@ const es: typeof en = {
   powerOn: 'Encender',
   cutNetwork: 'Cortar red',
   mendNetwork: 'Restablecer red',
+  mains: {
+    on: { state: 'UPS con red eléctrica', action: 'Cortar la luz' },
+    off: { state: 'UPS con batería', action: 'Restablecer la luz' },
+  },
   guests: 'Guests',
   noGuests: 'sin guests',
   guestStates: {
