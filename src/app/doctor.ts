@@ -25,6 +25,7 @@ import { describeChannels } from './bot/channels.ts'
 import { clientOptions, readTlsTrust } from './clusters.ts'
 import { reachOf } from './contacts.ts'
 import { explainer } from './explain-error.ts'
+import { readUpsOf } from './power.ts'
 import type { Runtime } from './runtime.ts'
 
 export const connectTimeoutMs = 3000
@@ -114,6 +115,7 @@ export function watchCluster(
       return (await board.read<TokenLook>(name, kind).catch(() => undefined)) ?? 'nobody'
     },
     hasRoot: async () => (await board?.read(name, 'root')) !== undefined,
+    ups: async () => ({ reading: await readUpsOf(cluster), rule: cluster.ups?.shutdown }),
     close: async () => void (await Promise.all(clients.map((client) => client.close()))),
   }
 }

@@ -1,8 +1,10 @@
 import type { Config } from '../config.ts'
 import { readNutUps } from '../features/power/nut/client.ts'
-import type { OwnPlace, Power } from '../features/power/power.ts'
+import type { OwnPlace, Power, UpsReading } from '../features/power/power.ts'
 import { ShutdownStore } from '../features/power/shutdown-store.ts'
 import type { Runtime } from './runtime.ts'
+
+type Cluster = Config['clusters'][number]
 
 /** Connects `cluster shutdown` and `cluster start` to their record, to the UPS and to the configuration. */
 export function openPower({ config, queueRedis, prefix, seal }: Runtime): Power {
@@ -12,16 +14,17 @@ export function openPower({ config, queueRedis, prefix, seal }: Runtime): Power 
   return {
     readShutdown: (cluster) => shutdowns.readNewest(cluster),
     saveShutdown: (cluster, record) => shutdowns.save(cluster, record),
-    async readUps(cluster) {
-      const ups = findCluster(cluster)?.ups
-      return ups ? readNutUps(ups) : { state: 'not-configured' }
-    },
+    readUps: (cluster) => readUpsOf(findCluster(cluster)),
     findUpsRule: (cluster) => findCluster(cluster)?.ups?.shutdown,
     findOwnPlace: (cluster) => toOwnPlace(findCluster(cluster)?.runsQuorumOn),
   }
 }
 
-function toOwnPlace(stated: Config['clusters'][number]['runsQuorumOn']): OwnPlace {
+export async function readUpsOf(cluster: Cluster | undefined): Promise<UpsReading> {
+  return cluster?.ups ? readNutUps(cluster.ups) : { state: 'not-configured' }
+}
+
+function toOwnPlace(stated: Cluster['runsQuorumOn']): OwnPlace {
   if (stated?.guest !== undefined) return { kind: 'guest', vmid: stated.guest }
   if (stated?.node !== undefined) return { kind: 'node', node: stated.node }
   return { kind: 'not-stated' }

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import type { Fault } from '../../config/faults.ts'
 import type { Catalogue } from '../../core/catalogue.ts'
+import type { Language } from '../../core/language.ts'
 import { needsOf, type TokenKind } from '../../core/needs.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
 import type { RedisLook } from '../../engine/store/redis-look.ts'
@@ -23,6 +24,7 @@ import { isRedisLocal, type Locations, locationChecks, ownServicesAt, type Site 
 import type { Check, Doctor } from './port.ts'
 import { redisChecks } from './redis-checks.ts'
 import { placed, type Say, speaker } from './say.ts'
+import { type UpsLook, upsChecks } from './ups-check.ts'
 
 export interface WatchedCluster {
   name: string
@@ -34,6 +36,7 @@ export interface WatchedCluster {
   at(endpoint: string): Proxmox | undefined
   rights(kind: TokenKind, signal: AbortSignal): Promise<Look>
   hasRoot(): Promise<boolean>
+  ups(): Promise<UpsLook>
 }
 
 export interface DoctorPorts extends Locations {
@@ -65,7 +68,7 @@ export function createDoctor(ports: DoctorPorts): Doctor {
         redisChecks(ports.redis.at, isLocal, ports.redis.look, say),
         chatChecks(ports.chat, say),
         cardChecks(ports.validateCards, say),
-        Promise.all(wanted.map((cluster) => examineCluster(cluster, { ...ports, signal }, say))),
+        Promise.all(wanted.map((cluster) => examineCluster(cluster, { ...ports, signal, language }, say))),
       ])
 
       const look = ports.installation()
@@ -86,21 +89,23 @@ export function createDoctor(ports: DoctorPorts): Doctor {
 
 interface Examining extends Pick<DoctorPorts, 'catalogue' | 'now' | 'network'> {
   signal: AbortSignal
+  language: Language
 }
 
 async function examineCluster(
   cluster: WatchedCluster,
-  { catalogue, now, network, signal }: Examining,
+  { catalogue, now, network, signal, language }: Examining,
   say: Say,
 ): Promise<{ checks: Check[]; site: Site }> {
   const { read, name, isPinned } = cluster
-  const [status, version, readLook, actLook, accessLook, hasRoot, endpoints] = await Promise.all([
+  const [status, version, readLook, actLook, accessLook, hasRoot, ups, endpoints] = await Promise.all([
     read ? read.clusterStatus({ signal }).catch(asError) : new Error(say('noReading')),
     read?.version({ signal }).catch(() => undefined),
     cluster.rights('read', signal),
     cluster.rights('act', signal),
     cluster.rights('access', signal),
     cluster.hasRoot().catch(() => false),
+    cluster.ups(),
     Promise.all(
       cluster.endpoints.map((endpoint) => {
         const certificate = () => cluster.certificate(endpoint)
@@ -116,6 +121,7 @@ async function examineCluster(
   if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, say))
   clusterChecks.push(readTokenCheck(readLook, say), tokenCheck('act', actLook, say))
   if (hasRoot || needsRoot(catalogue)) clusterChecks.push(rootCheck({ hasRoot }, say))
+  clusterChecks.push(...upsChecks(ups, language))
 
   const looks = { read: readLook, act: actLook, access: accessLook, root: hasRoot, major: version?.major ?? 9 }
   const checks = [

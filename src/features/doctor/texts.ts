@@ -76,6 +76,8 @@ const en = {
   heartbeatPass: 'sent while Quorum watches the clusters',
   heartbeatNone: 'none: nobody is alerted if Quorum itself fails',
   oncallPage: 'docs/guide/oncall.md',
+  upsRuleOn: 'The automatic shutdown is on, at {runtimeLeft} of battery left.',
+  upsRuleOff: 'The automatic shutdown is off.',
 
   slack: 'Slack: scopes',
   discord: 'Discord: permissions',
@@ -240,6 +242,8 @@ export const words = {
     heartbeatPass: 'se envía mientras Quorum vigila los clústeres',
     heartbeatNone: 'ninguno: nadie recibe una alerta si falla el propio Quorum',
     oncallPage: 'docs/es/oncall.md',
+    upsRuleOn: 'El apagado automático está activado, con {runtimeLeft} de batería restante.',
+    upsRuleOff: 'El apagado automático está desactivado.',
 
     slack: 'Slack: permisos (scopes)',
     discord: 'Discord: permisos',

@@ -57,6 +57,7 @@ export function useCluster(): void {
 interface Settings {
   act?: { id: string; secret: string }
   tls?: object
+  ups?: object
   endpoints?: string[]
   env?: Record<string, string | undefined>
   more?: object
@@ -72,6 +73,7 @@ export async function environment(settings: Settings = {}): Promise<Record<strin
       endpoints: settings.endpoints ?? sim.endpoints,
       tokens: { read: { id: sim.readToken.id, secret: `\${READ}` }, act: { id: act.id, secret: `\${ACT}` } },
       tls: settings.tls ?? { ca: join(folder, 'ca.pem') },
+      ups: settings.ups,
     },
   ]
   await writeFile(file, JSON.stringify({ clusters, redis: { prefix: 'doctor' }, ...settings.more }))

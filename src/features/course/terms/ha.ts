@@ -189,7 +189,7 @@ export const haTerms: readonly Term[] = [
     },
   },
   {
-    command: 'help impact',
+    command: 'ups',
     en: { name: 'UPS', means: 'A battery that keeps servers running during a short power cut.' },
     es: {
       name: 'UPS',

@@ -1,0 +1,130 @@
+import { z } from 'zod'
+import { type Answer, answer, defineCommand } from '../src/core/command.ts'
+import type { Language } from '../src/core/language.ts'
+import { commandButton, type Field } from '../src/core/message.ts'
+import { formatDuration, moment } from '../src/core/time.ts'
+import { describeUpsRisk, listUpsRisks } from '../src/features/power/nut/risks.ts'
+import { describeBattery, describeUpsFault, describeUpsSource } from '../src/features/power/nut/texts.ts'
+import type { UpsRule, UpsStatus } from '../src/features/power/power.ts'
+
+/** What the UPS reports now, and what Quorum does in a power cut. It does not ask Proxmox, so it answers while the nodes are off. */
+export default defineCommand({
+  aliases: { es: ['sai'] },
+  role: 'viewer',
+  risk: 'reads',
+  args: z.object({}),
+  text: {
+    en: {
+      summary: 'Whether the UPS is on mains power or on battery, and how long the battery lasts',
+      args: {},
+      words: {
+        none: 'Quorum knows no UPS for this cluster',
+        noneText:
+          'A UPS is a battery that keeps servers running during a power cut. Quorum reads it through NUT (Network UPS Tools). Add this to the cluster in quorum.yaml and restart Quorum: `ups: { address: HOST, name: ups }`',
+        status: 'Cluster status',
+        unknown: 'The state of the UPS is unknown',
+        unknownText: '{says} That does not mean that the power has failed. {hint}',
+        rule: 'In a power cut',
+        ruleOn:
+          'With {runtimeLeft} of battery left, or when the UPS reports it as low, Quorum counts down {countdown} and shuts the cluster down. A guest that still runs after {forceAfter} is stopped by force. Quorum starts the cluster again once the power has been back for {stableFor}.',
+        ruleOff:
+          'Quorum tells the channel, and shuts nothing down by itself. To change that, add this to the UPS in quorum.yaml: `shutdown: { runtimeLeft: 10m }`',
+        ruleBlind: 'While the UPS cannot be read, Quorum begins no shutdown.',
+        lastShutdown: 'Last shutdown of the cluster',
+        measured: '{duration} with {count} guests, on {when}',
+        notMeasured: 'none has been measured yet',
+        shutDown: 'Shut down the cluster',
+      },
+    },
+    es: {
+      summary: 'Si el UPS funciona con la red eléctrica o con batería, y cuánto dura la batería',
+      args: {},
+      words: {
+        none: 'Quorum no conoce ningún UPS para este clúster',
+        noneText:
+          'Un UPS es una batería que mantiene encendidos los servidores durante un corte de energía. Quorum lo lee con NUT (Network UPS Tools). Agrega esto al clúster en quorum.yaml y reinicia Quorum: `ups: { address: HOST, name: ups }`',
+        status: 'Estado del clúster',
+        unknown: 'Se desconoce el estado del UPS',
+        unknownText: '{says} Eso no significa que se haya ido la luz. {hint}',
+        rule: 'En un corte de energía',
+        ruleOn:
+          'Con {runtimeLeft} de batería restante, o cuando el UPS avisa que está baja, Quorum hace una cuenta regresiva de {countdown} y apaga el clúster. Un guest que siga en ejecución después de {forceAfter} se detiene a la fuerza. Quorum inicia otra vez el clúster cuando la energía lleva {stableFor} de vuelta.',
+        ruleOff:
+          'Quorum avisa en el canal y no apaga nada por su cuenta. Para cambiarlo, agrega esto al UPS en quorum.yaml: `shutdown: { runtimeLeft: 10m }`',
+        ruleBlind: 'Mientras no pueda leer el UPS, Quorum no inicia ningún apagado.',
+        lastShutdown: 'Último apagado del clúster',
+        measured: '{duration} con {count} guests, el {when}',
+        notMeasured: 'aún no se ha medido ninguno',
+        shutDown: 'Apagar el clúster',
+      },
+    },
+  },
+  phrases: {
+    en: [
+      '(is the power on|is the power back|do we have mains power|did the mains fail)',
+      '(how much battery is left|how long does the battery last|are we on battery)',
+      '(ups status|ups battery|ups runtime|upsc)',
+    ],
+    es: [
+      '(se fue la luz|hay luz|volvió la luz|hay energía eléctrica)',
+      '(cuánta batería queda|cuánto dura la batería|estamos con batería)',
+      '(estado del ups|batería del ups|autonomía del ups|estado del sai)',
+    ],
+  },
+  examples: [{ say: 'ups', answers: true }],
+  async plan({ cluster, services, asker, say }) {
+    const { power } = services
+    const { language } = asker
+
+    const [reading, record] = await Promise.all([power.readUps(cluster), power.readShutdown(cluster)])
+    if (reading.state === 'not-configured') {
+      return answer({ title: say('none'), text: say('noneText'), actions: [commandButton('status', say('status'))] })
+    }
+
+    const rule = power.findUpsRule(cluster)
+    const measured = record?.lastMeasured
+    const status = reading.state === 'read' ? reading : undefined
+    const risks = listUpsRisks({ status, rule, lastShutdownMs: measured?.durationMs })
+
+    const warnings = risks.map((risk) => describeUpsRisk(risk, language))
+    if (rule && !status) warnings.unshift(say('ruleBlind'))
+
+    const lastShutdown = measured
+      ? say('measured', {
+          duration: formatMs(measured.durationMs),
+          count: measured.guestCount,
+          when: moment(measured.endedAtMs, asker),
+        })
+      : say('notMeasured')
+    const fields: Field[] = [
+      ...warnings.map((value) => ({ name: services.words[language].say.warning, value })),
+      { name: say('rule'), value: rule ? say('ruleOn', formatRule(rule)) : say('ruleOff') },
+      { name: say('lastShutdown'), value: lastShutdown },
+    ]
+
+    if (reading.state === 'unknown') {
+      const text = say('unknownText', describeUpsFault(reading.fault, language))
+      return answer({ title: say('unknown'), state: 'stale', text, fields })
+    }
+
+    const isOnBattery = reading.source === 'battery'
+    const isWell = !isOnBattery && !reading.isBatteryLow && risks.length === 0
+    const isClusterDown = record?.phase === 'down'
+    const actions = isOnBattery && !isClusterDown ? [commandButton('cluster shutdown', say('shutDown'))] : []
+    return answer({ ...describeStatus(reading, language), state: isWell ? 'ok' : 'warning', fields, actions })
+  },
+})
+
+const formatMs = (ms: number): string => formatDuration(ms / 1000)
+
+const formatRule = (rule: UpsRule) => ({
+  runtimeLeft: formatMs(rule.runtimeLeftMs),
+  countdown: formatMs(rule.countdownMs),
+  forceAfter: formatMs(rule.forceAfterMs),
+  stableFor: formatMs(rule.stableForMs),
+})
+
+function describeStatus(status: UpsStatus, language: Language): Answer {
+  const title = describeUpsSource(status, language).replace(/\.$/, '')
+  return { title, text: describeBattery(status, language) }
+}
