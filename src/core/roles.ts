@@ -9,6 +9,14 @@ export type Needed = Role | 'anyone'
 /** `slack:U1`, `discord:42`, `web:ana`: who spoke, as the platform knows them; never a display name. */
 export type Identity = string
 
+/**
+ * The requester of the jobs that the UPS rule of quorum.yaml orders. No chat has such an account, and it holds no role:
+ * `Access.letsUpsRuleOrder` says what it may do.
+ */
+export const upsRule = { identity: 'quorum:ups', name: 'UPS' } as const
+
+const upsRuleWorkers = ['cluster-shutdown', 'cluster-start']
+
 /** Whether a holder of `held` may do what `needed` asks for; without a role, only what asks for none. */
 export const holds = (held: Role | undefined, needed: Needed): boolean =>
   needed === 'anyone' || (held !== undefined && roles.indexOf(held) >= roles.indexOf(needed))
@@ -71,6 +79,8 @@ interface AccessOptions {
   channelsOf?(cluster: string | undefined): readonly Target[]
   /** The configuration lists the channels that take commands, so a role for everybody means everybody in those. */
   hasListedChannels?: boolean
+  /** The clusters for which quorum.yaml has a UPS rule. */
+  clustersWithUpsRule?: readonly string[]
 }
 
 /** Who may do what. Deny by default: without a matching grant there is no role. */
@@ -81,6 +91,7 @@ export class Access {
   readonly #team: ChatTeam | undefined
   readonly #channelsOf: AccessOptions['channelsOf']
   readonly #hasListedChannels: boolean
+  readonly #clustersWithUpsRule: readonly string[]
 
   constructor(
     grants: readonly Grant[],
@@ -94,6 +105,7 @@ export class Access {
     this.#team = options.team
     this.#channelsOf = options.channelsOf
     this.#hasListedChannels = options.hasListedChannels ?? false
+    this.#clustersWithUpsRule = options.clustersWithUpsRule ?? []
   }
 
   /** As of the last question about a role: each of those reads the team again. */
@@ -112,6 +124,7 @@ export class Access {
 
   /** The name for cards: from the team, else from the platform, else the account itself. */
   nameOf(identity: Identity): string {
+    if (identity === upsRule.identity) return upsRule.name
     return this.person(identity)?.name ?? this.#membership.nameOf?.(identity) ?? identity.replace(/^web:(?=\w)/, '')
   }
 
@@ -186,6 +199,11 @@ export class Access {
       .filter((grant) => grant.who.some((who) => names.has(who)) && covers(grant, place))
       .map(({ role }) => role)
     return roles.findLast((role) => heldRoles.includes(role))
+  }
+
+  /** The rule may shut its cluster down and start it, and only while quorum.yaml has it. */
+  letsUpsRuleOrder({ worker, cluster }: { worker: string; cluster: string }): boolean {
+    return upsRuleWorkers.includes(worker) && this.#clustersWithUpsRule.includes(cluster)
   }
 
   /** Whether anybody's role is limited to pools: only then it matters where a guest lies. */

@@ -1,0 +1,62 @@
+/** The rule once the mains are back: when the outage is over, and when it orders the start. */
+import type { UpsRule } from '../power.ts'
+import { isCritical, pauseCountdown, placeOrder } from './on-battery.ts'
+import { chargeWaitMs, defaultStableForMs, type Facts, type Outage, type Stage } from './outage.ts'
+
+/** The return of the mains is announced after this time, so that a flicker announces nothing. */
+const announceAfterMs = 10_000
+
+const startTriesAllowed = 2
+const retryAfterMs = 60_000
+
+/** Changes the outage, which is the caller's own copy, and returns its stage. */
+export function decideOnMains(outage: Outage, facts: Facts): Stage {
+  const { rule, record, nowMs } = facts
+  const { order } = outage
+  pauseCountdown(outage, nowMs)
+
+  // Only a fresh reading shows that the mains are still there.
+  const stableMs = facts.reading.state === 'read' ? nowMs - (outage.stableSinceMs ?? nowMs) : -1
+  const isStable = stableMs >= (rule?.stableForMs ?? defaultStableForMs)
+  if (isStable || stableMs >= announceAfterMs) outage.notices['mains-back'] ??= { atMs: outage.mainsBackAtMs ?? nowMs }
+  if (isStable && outage.notices['mains-lost-again']) outage.notices['mains-stable'] ??= { atMs: nowMs }
+
+  if (order && !order.end) return order.kind === 'start' ? 'starting' : 'awaits-job'
+
+  const isWorkLeft = record !== undefined && record.phase !== 'started'
+  const startEnd = order?.kind === 'start' ? order.end : undefined
+  if (startEnd && !isWorkLeft) return 'started'
+
+  const isOwed = isWorkLeft && outage.owesStart && record.orderedBy === 'ups'
+  if (!isOwed || !rule) {
+    if (!isStable) return 'mains-back'
+    return record?.phase === 'down' && facts.clusterSeenAtMs === undefined ? 'left-to-person' : 'over'
+  }
+
+  if (facts.runningJob) return 'awaits-job'
+
+  if (startEnd) {
+    const mayRepeat = startEnd.state === 'failed' && outage.tryCount < startTriesAllowed
+    if (!mayRepeat) return giveUpStart(outage, nowMs)
+    if (Math.abs(nowMs - startEnd.atMs) < retryAfterMs) return 'start-retry'
+  }
+
+  if (!isStable) return 'awaits-stable'
+  if (needsCharge(outage, rule, stableMs)) return 'awaits-charge'
+
+  placeOrder(outage, 'start', nowMs)
+  return 'starting'
+}
+
+function giveUpStart(outage: Outage, nowMs: number): Stage {
+  if (outage.order?.end?.state === 'cancelled') return 'start-incomplete'
+
+  outage.notices['start-failed'] ??= { atMs: nowMs }
+  return outage.order?.end?.state === 'failed' ? 'start-failed' : 'start-incomplete'
+}
+
+/** A cluster that starts on an empty battery would crash with the next failure. */
+function needsCharge({ status }: Outage, rule: UpsRule, stableMs: number): boolean {
+  if (status.isBatteryLow) return true
+  return isCritical(status, rule) && stableMs < rule.stableForMs + chargeWaitMs
+}

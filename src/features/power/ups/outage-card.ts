@@ -1,0 +1,143 @@
+/** Puts an outage into words: where it stands, what Quorum does next, and what a person can do. */
+import { shortJobId } from '../../../core/job-id.ts'
+import { fill } from '../../../core/language.ts'
+import { type Action, commandButton, type Field, type Message, type State } from '../../../core/message.ts'
+import { formatDuration, moment } from '../../../core/time.ts'
+import type { Reader } from '../../incidents/cards/incident-lines.ts'
+import { describeBattery, describeUpsSource } from '../nut/texts.ts'
+import type { UpsRule } from '../power.ts'
+import { chargeWaitMs, type Outage, type Stage } from './outage.ts'
+import { upsTexts } from './texts.ts'
+
+export interface OutageContext {
+  cluster: string
+  rule: UpsRule | undefined
+  /** The id of the rule's newest job. */
+  job: string | undefined
+  isSilent: boolean
+}
+
+type Texts = (typeof upsTexts)['es']
+
+interface Look {
+  title: keyof Texts['titles']
+  state: State
+  buttons: readonly (keyof Texts['buttons'])[]
+}
+
+const looks: Record<Stage, Look> = {
+  'no-rule': { title: 'battery', state: 'warning', buttons: ['shutdown'] },
+  watching: { title: 'battery', state: 'warning', buttons: ['shutdown'] },
+  counting: { title: 'counting', state: 'waiting', buttons: ['abort'] },
+  aborted: { title: 'battery', state: 'warning', buttons: ['shutdown'] },
+  'shutting-down': { title: 'shuttingDown', state: 'warning', buttons: ['job'] },
+  'person-shuts-down': { title: 'shuttingDown', state: 'warning', buttons: [] },
+  down: { title: 'down', state: 'warning', buttons: [] },
+  'shutdown-retry': { title: 'shutdownFailed', state: 'failed', buttons: ['abort', 'job'] },
+  'shutdown-failed': { title: 'shutdownFailed', state: 'failed', buttons: ['shutdown', 'job'] },
+  'mains-back': { title: 'mains', state: 'ok', buttons: [] },
+  'awaits-job': { title: 'mains', state: 'info', buttons: [] },
+  'awaits-stable': { title: 'mains', state: 'info', buttons: ['start'] },
+  'awaits-charge': { title: 'mains', state: 'info', buttons: ['start'] },
+  starting: { title: 'starting', state: 'info', buttons: ['job'] },
+  'start-retry': { title: 'notStarted', state: 'warning', buttons: ['job'] },
+  over: { title: 'mains', state: 'ok', buttons: [] },
+  'left-to-person': { title: 'mains', state: 'warning', buttons: ['start'] },
+  started: { title: 'started', state: 'ok', buttons: ['job'] },
+  'start-incomplete': { title: 'notStarted', state: 'warning', buttons: ['start', 'job'] },
+  'start-failed': { title: 'notStarted', state: 'failed', buttons: ['start', 'job'] },
+  interrupted: { title: 'interrupted', state: 'warning', buttons: [] },
+}
+
+/** The stages that only a reading can end, as they look while there is none. */
+const silentLooks: Partial<Record<Stage, Look>> = {
+  'no-rule': { title: 'silent', state: 'failed', buttons: ['shutdown'] },
+  watching: { title: 'silent', state: 'failed', buttons: ['shutdown'] },
+  counting: { title: 'silent', state: 'failed', buttons: ['shutdown', 'abort'] },
+  aborted: { title: 'silent', state: 'failed', buttons: ['shutdown'] },
+  'shutdown-retry': { title: 'silent', state: 'failed', buttons: ['shutdown', 'abort'] },
+  down: { title: 'down', state: 'warning', buttons: ['start'] },
+  'mains-back': { title: 'mainsSilent', state: 'warning', buttons: [] },
+  'awaits-stable': { title: 'mainsSilent', state: 'warning', buttons: ['start'] },
+  'awaits-charge': { title: 'mainsSilent', state: 'warning', buttons: ['start'] },
+}
+
+export function buildOutageMessage(outage: Outage, context: OutageContext, reader: Reader): Message {
+  const say = upsTexts[reader.language]
+  const silentLook = context.isSilent ? silentLooks[outage.stage] : undefined
+  const { title, state, buttons } = silentLook ?? looks[outage.stage]
+  const sentences = silentLook ? chooseSilentSentences(outage, say) : chooseSentences(outage, say)
+  if (outage.shown.status.isForcedShutdown) sentences.unshift(describeUpsSource(outage.shown.status, reader.language))
+  const values = nameValues(outage, context, reader)
+
+  return {
+    title: fill(say.titles[title], values),
+    state,
+    text: fill(sentences.join(' '), values),
+    fields: listFields(outage, context, reader),
+    actions: buttons.map((button) => createButton(button, context, say)),
+  }
+}
+
+function chooseSentences({ stage, shown, countdown, order, owesStart, abortedBy }: Outage, say: Texts): string[] {
+  const isPaused = countdown?.state === 'paused' && countdown.leftMs > 0 && abortedBy === undefined
+  const sentences = [say.stages[stage]]
+
+  if (stage === 'watching' && shown.status.runtimeSeconds === undefined) return [say.watchingLowOnly]
+  if (stage === 'awaits-charge' && shown.status.isBatteryLow) return [say.awaitsNotLow]
+  if (stage === 'mains-back' && isPaused && !order) return [say.countdownStopped, say.countdownContinues]
+
+  if (stage === 'watching' && isPaused) sentences.push(say.countdownContinues)
+  if (stage === 'down' && owesStart) sentences.push(say.willStart)
+  return sentences
+}
+
+function chooseSilentSentences({ stage, status, owesStart }: Outage, say: Texts): string[] {
+  if (stage === 'down') return owesStart ? [say.stages.down, say.silentAfterShutdown] : [say.stages.down]
+  if (status.source !== 'battery') return owesStart ? [say.silentAfterShutdown] : [say.silentOnMains]
+  if (stage === 'no-rule' || stage === 'aborted') return [say.stages[stage]]
+
+  return stage === 'watching' ? [say.silentOnBattery] : [say.countdownHolds, say.silentOnBattery]
+}
+
+function nameValues(outage: Outage, { cluster, rule }: OutageContext, reader: Reader): Record<string, string | number> {
+  const { countdown, abortedBy, stableSinceMs, tryCount } = outage
+  const values: Record<string, string | number> = { cluster, tries: tryCount }
+
+  if (countdown?.state === 'running') values.time = moment(countdown.endsAtMs, reader, 'second')
+  if (abortedBy !== undefined) values.who = reader.nameOf(abortedBy)
+  if (rule) {
+    const startAtMs = (stableSinceMs ?? outage.readAtMs) + rule.stableForMs
+    values.runtimeLeft = formatDuration(rule.runtimeLeftMs / 1000)
+    values.startTime = moment(startAtMs, reader, 'time')
+    values.latestTime = moment(startAtMs + chargeWaitMs, reader, 'time')
+  }
+  return values
+}
+
+function listFields(outage: Outage, { job }: OutageContext, reader: Reader): Field[] {
+  const { shown, beganAtMs, mainsBackAtMs, failureCount, page } = outage
+  const { fields: names, pages } = upsTexts[reader.language]
+
+  const fields: Field[] = [
+    { name: names.battery, value: describeBattery(shown.status, reader.language) },
+    { name: names.failed, value: moment(beganAtMs, reader) },
+  ]
+  if (mainsBackAtMs !== undefined) fields.push({ name: names.returned, value: moment(mainsBackAtMs, reader) })
+  if (failureCount > 1) fields.push({ name: names.failures, value: String(failureCount) })
+
+  if (page && page.state !== 'due') {
+    const person = page.state === 'nobody' ? undefined : page.personName
+    fields.push({ name: names.oncall, value: fill(pages[page.state], { person }) })
+  }
+
+  fields.push({ name: names.read, value: moment(shown.atMs, reader, 'second'), weight: 'detail' })
+  if (job !== undefined) fields.push({ name: names.job, value: shortJobId(job), weight: 'detail' })
+  return fields
+}
+
+function createButton(button: keyof Texts['buttons'], { job }: OutageContext, say: Texts): Action {
+  const label = say.buttons[button]
+  if (button === 'abort') return { id: 'cancel', label, style: 'danger' }
+  return commandButton(button === 'job' ? `job show ${job}` : `cluster ${button}`, label)
+}

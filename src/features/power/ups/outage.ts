@@ -1,0 +1,131 @@
+/** What Quorum remembers about the UPS of a cluster. `advance` (ups-state.ts) says how it changes. */
+import type { Identity } from '../../../core/roles.ts'
+import type { JobView } from '../../../core/worker.ts'
+import type { UpsFault, UpsReading, UpsRule, UpsStatus } from '../power.ts'
+import type { ShutdownRecord } from '../shutdown-record.ts'
+
+export interface UpsState {
+  /** Goes up with each change, so that cards keep their order and a worker notices that another one was faster. */
+  version: number
+  outage?: Outage
+  silence?: Silence
+  /** The outage for which the external pager may have an open alert. */
+  pagerAlert?: { outageBeganAtMs: number; isAccepted: boolean }
+}
+
+/** A time in which the UPS gives no status. */
+export interface Silence {
+  /** It names the alert, which a UPS that soon falls silent again gets back. */
+  firstAtMs: number
+  sinceMs: number
+  fault: UpsFault
+  /** `grace`: it is too early to tell anybody. `back`: the UPS answers again. `relapse`: a grace that follows `back`. */
+  phase: 'grace' | 'alerted' | 'back' | 'relapse'
+  backAtMs?: number
+}
+
+/** The stages while the UPS is on battery. */
+type BatteryStage =
+  | 'no-rule'
+  | 'watching'
+  | 'counting'
+  | 'aborted'
+  | 'shutting-down'
+  | 'person-shuts-down'
+  | 'down'
+  | 'shutdown-retry'
+  | 'shutdown-failed'
+
+/** The stages while the mains are back. */
+type MainsStage = 'mains-back' | 'awaits-job' | 'awaits-stable' | 'awaits-charge' | 'starting' | 'start-retry'
+
+const endStages = ['over', 'left-to-person', 'started', 'start-incomplete', 'start-failed', 'interrupted'] as const
+
+export type Stage = BatteryStage | MainsStage | (typeof endStages)[number]
+
+export const hasEnded = ({ stage }: Outage): boolean => endStages.some((end) => end === stage)
+
+/**
+ * `paused`: the shutdown is not needed right now. What is left is kept, so that flapping mains cannot put it off for ever.
+ * `lost`: nobody has read the UPS for a while, so the stored time counts no more.
+ */
+export type Countdown = { state: 'running'; endsAtMs: number } | { state: 'paused'; leftMs: number } | { state: 'lost' }
+
+export type RuleJobKind = 'shutdown' | 'start'
+
+/** A job of the rule. It is stored before it is queued. */
+export interface RuleOrder {
+  kind: RuleJobKind
+  /** Counts the orders of the outage, from 1. The id of the job follows from it. */
+  number: number
+  atMs: number
+  end?: { state: JobView['state']; atMs: number }
+}
+
+/** What became of the page to the person on call. */
+export type PageResult = { state: 'nobody' } | { state: 'sent' | 'unreachable' | 'limited'; personName: string }
+
+/** A message of its own, because an edit of the card notifies nobody. Each is posted at most once in an outage. */
+export type NoticeKind =
+  | 'countdown'
+  | 'mains-back'
+  | 'mains-lost-again'
+  | 'mains-stable'
+  | 'shutdown-failed'
+  | 'start-failed'
+
+/** From the first reading on battery until the mains are stable again, however often they flap in between. */
+export interface Outage {
+  /** It names the outage. */
+  beganAtMs: number
+  stage: Stage
+  /** The newest status, and when it was read. */
+  status: UpsStatus
+  readAtMs: number
+  /** The status on the card, which follows more slowly. */
+  shown: { status: UpsStatus; atMs: number }
+  /** How often the mains have failed. */
+  failureCount: number
+  /** When the mains returned, if they are there. */
+  mainsBackAtMs?: number
+  /** Since when readings without a gap have said mains. */
+  stableSinceMs?: number
+  /** Since when readings without a gap have said that the battery is about to end. */
+  criticalSinceMs?: number
+
+  countdown?: Countdown
+  abortedBy?: Identity
+  /** The newest one. */
+  order?: RuleOrder
+  /** The jobs that were ordered since the mains last came or went. */
+  tryCount: number
+  /** The rule has ordered a shutdown that no start has followed to its end. */
+  owesStart: boolean
+
+  page?: { state: 'due' } | PageResult
+  notices: Partial<Record<NoticeKind, { atMs: number }>>
+}
+
+/** What a decision is made from. */
+export interface Facts {
+  /** When the UPS was asked. */
+  nowMs: number
+  reading: Exclude<UpsReading, { state: 'not-configured' }>
+  rule: UpsRule | undefined
+  record: Pick<ShutdownRecord, 'phase' | 'orderedBy' | 'nodes' | 'lastMeasured'> | undefined
+  /** The job of `Outage.order`, once it is stored. */
+  job: (Pick<JobView, 'state' | 'endedAt'> & { cancelledBy?: Identity | undefined }) | undefined
+  /** The shutdown or start that runs right now, whoever has ordered it. */
+  runningJob: RuleJobKind | undefined
+  /** When the watcher's last poll was, if it found a cluster with quorum. */
+  clusterSeenAtMs: number | undefined
+}
+
+/** After this time without a status, people are told, and what was read before decides nothing any more. */
+export const silenceGraceMs = 20_000
+
+/** Without a rule, an outage is over when the mains have been there for this long. */
+export const defaultStableForMs = 5 * 60_000
+
+/** A worn battery may never reach the runtime of the rule, so the start waits for it no longer than this. */
+export const chargeWaitMs = 30 * 60_000

@@ -1,0 +1,118 @@
+import type { AuditTrail, WriteAudit } from '../../../core/audit.ts'
+import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
+import { fill, type Locale } from '../../../core/language.ts'
+import type { Target } from '../../../core/message.ts'
+import { type Enqueue, noNode, type OrderedJob } from '../../../core/orders/order.ts'
+import { type Identity, upsRule } from '../../../core/roles.ts'
+import type { Locks } from '../../../engine/jobs/locks.ts'
+import { jobCard, type Runs } from '../../../engine/jobs/runs.ts'
+import { describeBattery } from '../nut/texts.ts'
+import type { Facts, Outage, RuleOrder } from './outage.ts'
+import { upsTexts } from './texts.ts'
+
+interface Options {
+  cluster: string
+  /** Where the cards of the jobs go. */
+  findPlace(): Locale & { target: Target }
+  runs: Pick<Runs, 'record' | 'view' | 'read'>
+  locks: Pick<Locks, 'holderOf'>
+  enqueue: Enqueue
+  outbox: Outbox
+  audit: WriteAudit
+  trail: Pick<AuditTrail, 'since'>
+  hash(value: unknown): string
+}
+
+/** The entry of an order that a killed worker has written is among this many of the newest. */
+const searchedAuditEntries = 200
+
+export const nameRuleJob = (
+  { cluster, hash }: Pick<Options, 'cluster' | 'hash'>,
+  { beganAtMs }: Outage,
+  { number }: RuleOrder,
+): string => `j-${hash(['ups', cluster, beganAtMs, number])}`
+
+/** Queues and reads the jobs of one cluster's rule. It asks Proxmox nothing, because the cluster may be off. */
+export class RuleJobs {
+  readonly #options: Options
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  idOf(outage: Outage, order: RuleOrder): string {
+    return nameRuleJob(this.#options, outage, order)
+  }
+
+  async read(id: string): Promise<Facts['job']> {
+    const { runs } = this.#options
+    if (!(await runs.record(id))) return undefined
+
+    const view = await runs.view(id)
+    return { ...view, cancelledBy: await runs.read<Identity>(id, 'cancel') }
+  }
+
+  /** A job that is scheduled, or waits for other jobs, does not hold the lock, and so does not stand in for the rule's. */
+  async findRunningJob(): Promise<Facts['runningJob']> {
+    const { cluster, locks, runs } = this.#options
+    const holder = await locks.holderOf(`${cluster}:power`)
+    const job = holder === undefined ? undefined : await runs.record(holder)
+    if (!job || (await runs.view(job.id)).endedAt !== undefined) return undefined
+
+    return job.worker === 'cluster-shutdown' ? 'shutdown' : 'start'
+  }
+
+  /** The same order twice is one job. */
+  async queue(outage: Outage, order: RuleOrder): Promise<void> {
+    const { runs, outbox, enqueue } = this.#options
+    const job = this.#createJob(outage, order)
+
+    if (!(await runs.record(job.id))) {
+      await this.#auditOnce(job)
+      const message = { title: job.title, state: 'queued', fields: job.shows } as const
+      await outbox.put(jobCard({ ...job, createdAt: order.atMs }, CardStage.queued, message))
+    }
+
+    // A worker may have been killed between storing the job and queueing it.
+    await enqueue(job)
+  }
+
+  async #auditOnce(job: OrderedJob): Promise<void> {
+    const { audit, trail, hash } = this.#options
+    const { id, requester: who, target, cluster, card, path, line, title, shows } = job
+
+    const { records } = await trail.since(job.askedAt, searchedAuditEntries)
+    if (records.some((record) => record.kind === 'ordered' && record.job === id)) return
+
+    const plan = { title, hash: hash(job.payload), fields: shows }
+    await audit({ kind: 'ordered', who, target, cluster, card, path, line, plan, job: id })
+  }
+
+  #createJob(outage: Outage, order: RuleOrder): OrderedJob {
+    const { cluster } = this.#options
+    const place = this.#options.findPlace()
+    const say = upsTexts[place.language].jobs
+    const id = this.idOf(outage, order)
+    const reason = fill(say[order.kind].reason, { battery: describeBattery(outage.status, place.language) })
+
+    return {
+      ...place,
+      id,
+      cluster,
+      card: id.replace(/^j-/, 'c-'),
+      worker: `cluster-${order.kind}`,
+      payload: { orderedBy: 'ups' },
+      path: `cluster ${order.kind}`,
+      line: `cluster ${order.kind}`,
+      values: {},
+      requester: upsRule.identity,
+      requesterName: upsRule.name,
+      approvedBy: [],
+      title: fill(say[order.kind].title, { cluster }),
+      shows: [{ name: say.reason, value: reason }],
+      askedAt: order.atMs,
+      node: noNode,
+      since: Math.floor(order.atMs / 1000),
+    }
+  }
+}

@@ -1,0 +1,121 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { Outbox } from '../../../core/cards/outbox.ts'
+import type { Post } from '../../incidents/cards/post-incident.ts'
+import type { Power } from '../power.ts'
+import { type Facts, hasEnded, type Outage, type PageResult, type UpsState } from './outage.ts'
+import type { RuleJobs } from './rule-jobs.ts'
+import { buildUpsCards } from './ups-cards.ts'
+import { advance } from './ups-state.ts'
+import type { UpsStore } from './ups-store.ts'
+
+interface Options {
+  cluster: string
+  power: Pick<Power, 'readUps' | 'readShutdown' | 'findUpsRule'>
+  store: Pick<UpsStore, 'read' | 'update'>
+  jobs: Pick<RuleJobs, 'idOf' | 'read' | 'findRunningJob' | 'queue'>
+  readClusterSeenAtMs(): Promise<number | undefined>
+  /** Stores a page for the person on call, and does not wait until it arrives. The same outage twice is one page. */
+  page(outage: Outage): Promise<PageResult>
+  outbox: Outbox
+  posts: readonly Post[]
+  hash(value: unknown): string
+  now(): number
+}
+
+/**
+ * Follows the UPS of one cluster. Every worker runs one, and any of them may be killed at any line: a decision is stored before
+ * anything is done, and all that is done follows from what is stored, so that the next poll finishes it without doing it twice.
+ */
+export class UpsMonitor {
+  readonly #options: Options
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  async poll(): Promise<void> {
+    const { cluster, store } = this.#options
+    const before = await store.read(cluster)
+
+    // The next state forgets an outage that has ended, whose last card a killed worker may still owe.
+    if (before.outage && hasEnded(before.outage)) await this.#show(before)
+
+    const facts = await this.#readFacts(before)
+    if (!facts) return
+
+    // A reading counts only if nothing was stored since before it was taken. So an older one never follows a newer one.
+    const next = advance(before, facts)
+    const isChanged = !isDeepStrictEqual(next, before)
+    const stored = isChanged
+      ? await store.update(cluster, (current) => (current.version === before.version ? next : current))
+      : before
+    if (!isDeepStrictEqual({ ...stored, version: before.version }, next)) return
+
+    await this.#act(stored, facts)
+  }
+
+  async #readFacts({ outage }: UpsState): Promise<Facts | undefined> {
+    const { cluster, power, jobs, readClusterSeenAtMs, now } = this.#options
+    const nowMs = now()
+    const reading = await power.readUps(cluster)
+    if (reading.state === 'not-configured') return undefined
+
+    const rule = power.findUpsRule(cluster)
+    const isOnBattery = reading.state === 'read' && reading.source === 'battery'
+    if (!outage && !isOnBattery) {
+      return {
+        nowMs,
+        reading,
+        rule,
+        record: undefined,
+        job: undefined,
+        runningJob: undefined,
+        clusterSeenAtMs: undefined,
+      }
+    }
+
+    // Jobs are read before the record, so that the record has all that a job did before it ended.
+    const job = outage?.order && (await jobs.read(jobs.idOf(outage, outage.order)))
+    const runningJob = await jobs.findRunningJob()
+    const [record, clusterSeenAtMs] = await Promise.all([power.readShutdown(cluster), readClusterSeenAtMs()])
+    return { nowMs, reading, rule, record, job, runningJob, clusterSeenAtMs }
+  }
+
+  /** The job comes first, since the battery does not wait. People are told also if it cannot be queued. */
+  async #act(state: UpsState, { job }: Facts): Promise<void> {
+    const { outage } = state
+    const hasBegun = job !== undefined && job.endedAt === undefined && job.state !== 'queued'
+
+    try {
+      if (outage?.order && !outage.order.end && !hasBegun) await this.#options.jobs.queue(outage, outage.order)
+    } finally {
+      await this.#show(state)
+      if (outage?.page?.state === 'due') await this.#show(await this.#page(outage))
+    }
+  }
+
+  async #page(outage: Outage): Promise<UpsState> {
+    const { cluster, store } = this.#options
+    const page = await this.#options.page(outage)
+
+    return store.update(cluster, (current) => {
+      const isStillDue = current.outage?.beganAtMs === outage.beganAtMs && current.outage.page?.state === 'due'
+      return current.outage && isStillDue ? { ...current, outage: { ...current.outage, page } } : current
+    })
+  }
+
+  async #show(state: UpsState): Promise<void> {
+    const { cluster, power, jobs, outbox, posts, hash } = this.#options
+    const { outage } = state
+    const about = {
+      cluster,
+      hash,
+      rule: power.findUpsRule(cluster),
+      job: outage?.order && jobs.idOf(outage, outage.order),
+    }
+
+    for (const post of posts) {
+      for (const card of buildUpsCards(state, post, about)) await outbox.put(card)
+    }
+  }
+}
