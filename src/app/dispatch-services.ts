@@ -14,6 +14,8 @@ import { RedisHealthStore } from '../features/health/health-store.ts'
 import { incidentClicks } from '../features/incidents/cards/incident-clicks.ts'
 import { pageClicks } from '../features/incidents/oncall/pages/page-clicks.ts'
 import { explainOutage } from '../features/power/planned-outage.ts'
+import { abortClicks } from '../features/power/ups/abort-clicks.ts'
+import { UpsStore } from '../features/power/ups/ups-store.ts'
 import { resumeUpdateClicks } from '../features/updates/resume-clicks.ts'
 import { openCounterStore } from '../features/usage/counters.ts'
 import { explainLine } from '../proxmox/explain.ts'
@@ -62,7 +64,13 @@ export function dispatchServices(parts: {
     clusters: readers,
     clusterNames: readers.names,
     isSimulated: parts.environment.labControl !== undefined,
-    cardClicks: [drillClicks, incidentClicks, pageClicks, resumeUpdateClicks(runtime.runs)],
+    cardClicks: [
+      drillClicks,
+      incidentClicks,
+      pageClicks,
+      resumeUpdateClicks(runtime.runs),
+      abortClicks(new UpsStore(queueRedis, prefix, seal)),
+    ],
     hosts: config.hosts.map(({ name, endpoint }) => ({ name, endpoint })),
     channels: describeChannels(config),
     preferences: parts.preferences,

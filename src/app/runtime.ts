@@ -184,6 +184,7 @@ export function createRuntime(
     team,
     channelsOf: (cluster) => listClusterChannels(config, cluster),
     hasListedChannels: config.channels.length > 0,
+    clustersWithUpsRule: config.clusters.filter(({ ups }) => ups?.shutdown).map(({ name }) => name),
   })
   const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })
 

@@ -38,6 +38,7 @@ import { startIncidentUpdaters, startVerdictPosters } from './worker/incidents.t
 import { createHostMeasurer } from './worker/measure-hosts.ts'
 import { openPlanning } from './worker/planning.ts'
 import { openRoot } from './worker/root.ts'
+import { startUpsMonitors } from './worker/ups.ts'
 
 interface WorkerOptions {
   config: Config
@@ -180,6 +181,7 @@ export async function runWorker(
     drills,
     jobs: jobService,
   })
+  const upsMonitors = startUpsMonitors(runtime, { enqueue: jobService.enqueue, lab })
   const rightsReports = reportRights({
     config,
     board: new RightsBoard(runtime.queueRedis, runtime.prefix, runtime.seal),
@@ -201,6 +203,7 @@ export async function runWorker(
       await briefs.close()
       await watchers.close()
       await scheduleManager.close()
+      await upsMonitors.close()
       await worker.close()
       // Until the worker is closed it may take a job, which needs the ended ones.
       await auditedEnds.close()

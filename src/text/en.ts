@@ -284,6 +284,7 @@ export const en = {
         expiry: 'Expiry reminders for VMs, containers and snapshots: set the dates again with `vm keep`',
         drain: 'Drained nodes: `node list`',
         shutdown: 'The list of guests that ran before `cluster shutdown`: `vm list`',
+        ups: 'A power failure, with its countdown and the start that follows it: `status`',
         snooze: 'Snoozed findings: `health`',
         brief: 'Daily briefs: `brief`',
         team: 'Roles and the rotation that were set in the chat: `team list`, `oncall rotation`',

@@ -112,6 +112,7 @@ export const errorsEn = {
     says: 'It had to wait for so long that its announced time is over. Nothing was done.',
     hint: 'drill history',
   },
+  'no-ups-rule': { says: 'quorum.yaml no longer has the UPS rule that ordered this.', hint: 'status' },
   'lock-lost': { says: 'No worker was running for a while, and another job has begun since.', hint: 'job list' },
   'decide-again': { says: 'This needs a new confirmation, because the cluster may have changed.', hint: '{line}' },
   'not-ended': { says: 'Job {job} has not ended yet, so there is nothing to retry.', hint: 'job show {job}' },

@@ -91,6 +91,7 @@ export const errorsEs = translateErrors(errorsEn, {
   expired: 'Esto venció. No se hizo nada.',
   'already-ended': 'El trabajo {job} ya terminó.',
   'too-late': 'Tuvo que esperar tanto que ya pasó la hora anunciada. No se hizo nada.',
+  'no-ups-rule': 'quorum.yaml ya no tiene la regla del UPS que ordenó esto.',
   'lock-lost': 'Durante un rato no hubo ningún worker en ejecución, y desde entonces empezó otro trabajo.',
   'decide-again': 'Esto necesita una nueva confirmación, porque el clúster puede haber cambiado.',
   'not-ended': 'El trabajo {job} todavía no termina, así que no hay nada que reintentar.',

@@ -280,6 +280,7 @@ export const es: Same<typeof en> = {
         expiry: 'Avisos de vencimiento de VMs, contenedores y snapshots: vuelve a fijar las fechas con `vm keep`',
         drain: 'Nodos vaciados: `node list`',
         shutdown: 'La lista de las VM y los contenedores que estaban encendidos antes de `cluster shutdown`: `vm list`',
+        ups: 'Un corte de energía, con su cuenta regresiva y el inicio que le sigue: `status`',
         snooze: 'Hallazgos pospuestos: `health`',
         brief: 'Resúmenes diarios: `brief`',
         team: 'Roles y rotación definidos en el chat: `team list`, `oncall rotation`',

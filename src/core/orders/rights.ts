@@ -8,7 +8,7 @@ import { retryWithCurrentNames } from '../guests/renamed-guests.ts'
 import type { Language } from '../language.ts'
 import type { Target } from '../message.ts'
 import type { ProxmoxPort } from '../ports.ts'
-import { type Access, holds, type Identity, type Needed, type Place, type Role } from '../roles.ts'
+import { type Access, holds, type Identity, type Needed, type Place, type Role, upsRule } from '../roles.ts'
 import type { Services } from '../services.ts'
 import type { Order, OrderedJob } from './order.ts'
 
@@ -153,6 +153,8 @@ export async function stillAllowed(
   { catalogue, access, proxmox }: Pick<Services, 'catalogue' | 'access'> & { proxmox: Clusters },
   job: OrderedJob,
 ): Promise<Refused | undefined> {
+  if (job.requester === upsRule.identity) return access.letsUpsRuleOrder(job) ? undefined : new Refused('no-ups-rule')
+
   const commandRole = catalogue.get(job.path)?.command.role ?? 'admin'
   const requester = { identity: job.requester, needs: job.role ?? commandRole }
   const approvers = job.approvedBy.map((identity) => ({ identity, needs: commandRole }))

@@ -16,6 +16,7 @@ export type RecordKind =
   | 'ha-draft'
   | 'drain'
   | 'shutdown'
+  | 'ups'
   | 'snooze'
   | 'brief'
   | 'team'

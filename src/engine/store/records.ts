@@ -183,6 +183,10 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
     nodes: listOf({ name: text }),
     cephFlags: z.array(text),
   }),
+  ups: record({
+    version: number,
+    outage: z.object({ beganAtMs: number, stage: text, status: object, shown: object, notices: object }).optional(),
+  }),
   'ha draft': record({ name: text, nodes: listOf({ node: text }) }),
   'install window': record({ by: text, target: text, until: number, settings: object }),
 
