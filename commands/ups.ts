@@ -26,7 +26,7 @@ export default defineCommand({
         unknownText: '{says} That does not mean that the power has failed. {hint}',
         rule: 'In a power cut',
         ruleOn:
-          'With {runtimeLeft} of battery left, or when the UPS reports it as low, Quorum counts down {countdown} and shuts the cluster down. A guest that still runs after {forceAfter} is stopped by force. Quorum starts the cluster again once the power has been back for {stableFor}.',
+          'With {runtimeLeft} of battery left, or when the UPS reports it as low, Quorum counts down {countdown} and shuts the cluster down. A guest that still runs after {forceAfter} is stopped by force. Quorum starts the cluster again once the power has been back for {stableFor} and the battery has recovered.',
         ruleOff:
           'Quorum tells the channel, and shuts nothing down by itself. To change that, add this to the UPS in quorum.yaml: `shutdown: { runtimeLeft: 10m }`',
         ruleBlind: 'While the UPS cannot be read, Quorum begins no shutdown.',
@@ -48,7 +48,7 @@ export default defineCommand({
         unknownText: '{says} Eso no significa que se haya ido la luz. {hint}',
         rule: 'En un corte de energía',
         ruleOn:
-          'Con {runtimeLeft} de batería restante, o cuando el UPS avisa que está baja, Quorum hace una cuenta regresiva de {countdown} y apaga el clúster. Un guest que siga en ejecución después de {forceAfter} se detiene a la fuerza. Quorum inicia otra vez el clúster cuando la energía lleva {stableFor} de vuelta.',
+          'Con {runtimeLeft} de batería restante, o cuando el UPS avisa que está baja, Quorum hace una cuenta regresiva de {countdown} y apaga el clúster. Un guest que siga en ejecución después de {forceAfter} se detiene a la fuerza. Quorum inicia otra vez el clúster cuando la energía lleva {stableFor} de vuelta y la batería se ha recuperado.',
         ruleOff:
           'Quorum avisa en el canal y no apaga nada por su cuenta. Para cambiarlo, agrega esto al UPS en quorum.yaml: `shutdown: { runtimeLeft: 10m }`',
         ruleBlind: 'Mientras no pueda leer el UPS, Quorum no inicia ningún apagado.',

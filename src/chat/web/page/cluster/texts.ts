@@ -78,7 +78,7 @@ const es: typeof en = {
   mendNetwork: 'Restablecer red',
   mains: {
     on: { state: 'UPS con red eléctrica', action: 'Cortar la luz' },
-    off: { state: 'UPS con batería', action: 'Restablecer la luz' },
+    off: { state: 'UPS con batería', action: 'Devolver la luz' },
   },
   guests: 'Guests',
   noGuests: 'sin guests',
