@@ -10,7 +10,7 @@ import { askWhenDue, type DueJob, findObstacle, hasAsked, hasDueTime, pointToQue
 import { startJob } from './execute.ts'
 import { notifyOfChangedPlan } from './notify.ts'
 import type { Order, OrderedJob } from './order.ts'
-import { planOrder } from './planning.ts'
+import { planOrder, readPlanClock } from './planning.ts'
 import { dueFields } from './schedule.ts'
 
 /** What a plan decides about a job. One with a time is also dated anew. */
@@ -91,7 +91,7 @@ function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): 
  * counts, because a job that overlooks its own task would repeat it.
  */
 async function dateDueJob(job: DueJob, plan: RunPlan, services: DispatchServices): Promise<PlannedJob> {
-  const nodeNowSeconds = await services.clusters.get(job.cluster).nodeTime(plan.node)
+  const nodeNowSeconds = await readPlanClock(job, plan, services)
   const dueSeconds = nodeNowSeconds - (services.now() - job.dueAtMs) / 1000
   const since = plan.node === job.node ? Math.min(job.since, dueSeconds) : dueSeconds
   return { ...applyPlan(job, plan, services), node: plan.node, since }

@@ -1,7 +1,7 @@
 import type { Catalogue } from '../../core/catalogue.ts'
 import type { JobService } from './job-service.ts'
 import type { Locks } from './locks.ts'
-import { type JobRecord, type Runs, readyAtOf } from './runs.ts'
+import { type JobRecord, lockRankOf, type Runs } from './runs.ts'
 
 interface Parts {
   catalogue: Catalogue
@@ -47,7 +47,7 @@ async function acquireLock(lock: string, record: JobRecord, parts: Parts): Promi
   const { locks } = parts
   for (;;) {
     // Redis runs the commands of a connection in order, so both take one round trip.
-    const [, isAcquired] = await Promise.all([locks.joinLine(lock, id, readyAtOf(record)), locks.acquire(lock, id)])
+    const [, isAcquired] = await Promise.all([locks.joinLine(lock, id, lockRankOf(record)), locks.acquire(lock, id)])
     if (isAcquired) return undefined
 
     const holder = (await locks.holderOf(lock)) ?? (await locks.firstInLine(lock))

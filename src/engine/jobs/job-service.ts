@@ -19,7 +19,7 @@ import type { Redis } from '../store/redis.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import { attemptsAllowed } from './job-state.ts'
 import type { Locks } from './locks.ts'
-import { firstJobOf, type JobRecord, jobCard, type Runs, readyAtOf, type View } from './runs.ts'
+import { firstJobOf, isUrgent, type JobRecord, jobCard, lockRankOf, type Runs, readyAtOf, type View } from './runs.ts'
 
 export const jobsQueue = 'jobs'
 
@@ -81,8 +81,8 @@ export class JobService implements Jobs {
       // It takes its place in the lines for its locks only when it is due.
       await this.queue.add(worker, {}, { jobId: id, delay: Math.max(0, readyAtOf(record) - now()) })
     } else {
-      for (const lock of this.lockNames(record)) await locks.joinLine(lock, id, readyAtOf(record))
-      await this.queue.add(worker, {}, { jobId: id })
+      for (const lock of this.lockNames(record)) await locks.joinLine(lock, id, lockRankOf(record))
+      await this.queue.add(worker, {}, { jobId: id, lifo: isUrgent(record) })
     }
     this.#track(id, { revision: 0 })
   }

@@ -4,7 +4,7 @@ import { LostJob } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'
 import type { OrderedJob } from '../../core/orders/order.ts'
 import type { PlannedJob } from '../../core/orders/replan.ts'
-import type { Identity } from '../../core/roles.ts'
+import { type Identity, upsRule } from '../../core/roles.ts'
 import type { JobView } from '../../core/worker.ts'
 import { readLossTime } from '../store/data-loss.ts'
 import type { RecordMonitor, RecordState, TrackRecord } from '../store/record-monitor.ts'
@@ -17,8 +17,14 @@ export interface JobRecord extends OrderedJob {
   createdAt: number
 }
 
-/** From when on a job may run, in milliseconds. Jobs get locks in this order. */
+/** From when on a job may run, in milliseconds. */
 export const readyAtOf = ({ createdAt, dueAtMs = 0 }: JobRecord): number => Math.max(createdAt, dueAtMs)
+
+/** A battery does not wait, so the jobs of the UPS rule go to the front of the queue and of the line for each lock. */
+export const isUrgent = ({ requester }: JobRecord): boolean => requester === upsRule.identity
+
+/** Of the jobs that wait for a lock, the one with the lowest rank gets it. */
+export const lockRankOf = (record: JobRecord): number => (isUrgent(record) ? 0 : readyAtOf(record))
 
 /** The id of the order's first job; see `jobIdOf`. */
 export const firstJobOf = (id: string): string => id.replace(/-r\d+$/, '')
