@@ -21,6 +21,7 @@ export function decideOnBattery(outage: Outage, facts: Facts): Stage {
   const obstacle = findObstacle(outage, facts)
   if (obstacle || !rule) {
     pauseCountdown(outage, nowMs)
+    if (obstacle === 'down' && facts.record?.orderedBy === 'person') outage.owesStart = false
     if (obstacle === 'shutdown-failed') outage.notices['shutdown-failed'] ??= { atMs: nowMs }
     return obstacle ?? 'no-rule'
   }

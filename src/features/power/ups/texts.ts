@@ -44,7 +44,7 @@ const en = {
   },
   watchingLowOnly: 'Quorum shuts the cluster down when the UPS reports a low battery.',
   awaitsNotLow: 'Quorum starts the cluster when the UPS no longer reports a low battery or a forced shutdown.',
-  countdownStopped: 'The countdown has stopped, and nothing was shut down.',
+  countdownStopped: 'The countdown has stopped, and Quorum has ordered no shutdown.',
   countdownContinues: 'If the battery runs short again in this outage, the countdown continues where it stopped.',
   willStart: 'Quorum starts the cluster when the power is stable again.',
   silentOnBattery:
@@ -145,7 +145,7 @@ export const upsTexts: Bilingual<typeof en> = {
     },
     watchingLowOnly: 'Quorum apaga el clúster cuando el UPS avise que la batería está baja.',
     awaitsNotLow: 'Quorum inicia el clúster cuando el UPS deje de avisar de batería baja o de un apagado forzado.',
-    countdownStopped: 'La cuenta regresiva se detuvo y no se apagó nada.',
+    countdownStopped: 'La cuenta regresiva se detuvo y Quorum no ordenó ningún apagado.',
     countdownContinues: 'Si la batería vuelve a escasear en este corte, la cuenta regresiva sigue donde se detuvo.',
     willStart: 'Quorum inicia el clúster cuando la energía vuelva a ser estable.',
     silentOnBattery: 'Quorum nunca apaga sin una lectura reciente. Si sigue sin haber energía, apaga tú el clúster.',

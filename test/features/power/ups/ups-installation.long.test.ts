@@ -1,0 +1,119 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { Message } from '../../../../src/core/message.ts'
+import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
+import { RealNut } from '../../../fixtures/real-nut.ts'
+import { type Chat, realTakeover, TestInstallation, until } from '../../../fixtures/test-installation.ts'
+
+let installation: TestInstallation
+const closers: (() => Promise<unknown>)[] = []
+
+beforeEach(async () => {
+  installation = await TestInstallation.start({ speed: 30 })
+})
+
+afterEach(async () => {
+  await installation.close()
+  for (const close of closers.splice(0)) await close()
+})
+
+async function startSimulatedUps() {
+  const ups = await startUps(installation.sim.cluster, { pace: 'real' })
+  closers.push(() => ups.close())
+  return ups
+}
+
+async function startQuorum(port: number, countdown: string, more: object): Promise<Chat> {
+  const { sim, folder } = installation
+  const cluster = {
+    name: 'main',
+    endpoints: sim.endpoints,
+    tokens: { read: sim.readToken, act: sim.token },
+    tls: { ca: `${folder}/ca.pem` },
+    ups: { address: `127.0.0.1:${port}`, shutdown: { runtimeLeft: '10m', countdown, stableFor: '1s' } },
+  }
+  const env = await installation.environment('ups', { clusters: [cluster], ...more })
+  return installation.both({ ...env, ...realTakeover })
+}
+
+const titled = (pattern: RegExp) => (message: Message) => pattern.test(message.title)
+const offersAbort = ({ actions = [], job }: Message) => job === undefined && actions.some(({ id }) => id === 'cancel')
+
+/** The answer to a line, as text. */
+async function ask(chat: Chat, line: string): Promise<string> {
+  const channel = line.replaceAll(' ', '-')
+  await chat.say('admin', line, channel)
+  const { message } = await chat.card(({ state }) => state !== 'running', `the answer to ${line}`, channel)
+  return JSON.stringify(message)
+}
+
+describe('a power failure', () => {
+  it('is aborted from any channel by an operator, and pages the person on call once', async () => {
+    const ups = await startSimulatedUps()
+    const chat = await startQuorum(ups.address.port, '5m', {
+      channels: [{ post: ['web:ops'] }, { post: ['web:sala'], language: 'es' }, { post: ['web:audit-list'] }],
+      people: [{ name: 'Ana', ids: ['web:ana'] }],
+      oncall: { rotation: { everyone: ['Ana'], handoff: 'mon 09:00' } },
+    })
+
+    ups.change({ mains: 'off', runtimeSeconds: 550 })
+    const countdown = await chat.card(offersAbort, 'the countdown', 'sala')
+    const page = await chat.card(titled(/^UPS is paging you/), 'the page', 'ana')
+    expect(page.message.text).toContain('Quorum is about to shut it down')
+
+    await chat.click('viewer', countdown.id, 'cancel')
+    await chat.card(({ error }) => error?.code === 'not-allowed', 'the refusal', 'sala')
+
+    await chat.click('operator', countdown.id, 'cancel')
+    const aborted = await chat.card(({ text = '' }) => text.startsWith('operator aborted'), 'the other card', 'ops')
+    expect(aborted.message.actions?.map(({ line }) => line)).toEqual(['cluster shutdown'])
+    expect(aborted.message.fields).toContainEqual({ name: 'On call', value: 'A page to Ana was sent.' })
+
+    ups.change({ mains: 'on' })
+    await chat.card(titled(/^Power returned for main/), 'the line about the mains', 'ops')
+    expect(await chat.messages('ana')).toHaveLength(1)
+
+    await chat.say('admin', 'audit list', 'audit-list')
+    const audit = await chat.card(({ table }) => table !== undefined, 'the audit trail', 'audit-list')
+    expect(audit.message.table?.rows.map((row) => row.slice(2, 4))).toContainEqual(['web:operator', 'rejected'])
+    expect(audit.message.table?.rows.flat()).not.toContain('ordered')
+  })
+
+  it('shuts the cluster down and starts it although no channel is configured, in the name of the UPS', async () => {
+    const ups = await startSimulatedUps()
+    const chat = await startQuorum(ups.address.port, '1s', {})
+    const hasEnded = (line: string) => (message: Message) =>
+      message.request?.line === line && ['ok', 'warning', 'failed'].includes(message.state)
+
+    ups.change({ mains: 'off', runtimeSeconds: 550 })
+    const shutdown = await chat.card(hasEnded('cluster shutdown'), 'the end of the shutdown')
+    expect(shutdown.message).toMatchObject({ state: 'ok', request: { by: 'UPS' } })
+
+    ups.change({ mains: 'on', runtimeSeconds: 1800 })
+    const start = await chat.card(hasEnded('cluster start'), 'the end of the start')
+    expect(start.message).toMatchObject({ state: 'ok', request: { by: 'UPS' } })
+
+    expect(await ask(chat, 'job list')).toContain('"UPS"')
+    expect(await ask(chat, 'recap')).toMatch(/UPS XX/)
+  })
+
+  it("is read from NUT's real server: a dead driver holds the countdown, and a living one ends in the shutdown", async () => {
+    const nut = await RealNut.start()
+    closers.push(() => nut.close())
+    const chat = await startQuorum(nut.address.port, '8s', { channels: [{ post: ['web:ops'] }] })
+    const findJob = async () => (await chat.messages('ops')).find(({ message }) => message.job !== undefined)
+
+    await nut.set({ 'battery.runtime': '500', 'ups.status': 'OB' })
+    await chat.card(offersAbort, 'the countdown', 'ops')
+
+    await nut.killDriver()
+    await chat.card(titled(/^The UPS of main gives no status/), 'the alert', 'ops')
+    const held = await chat.card(titled(/no longer answers/), 'the countdown on hold', 'ops')
+    expect(held.message.fields).toContainEqual({ name: 'On call', value: 'Nobody is on call, so nobody was paged.' })
+    expect(await findJob()).toBeUndefined()
+
+    await nut.startDriver()
+    await nut.set({ 'battery.runtime': '500', 'ups.status': 'OB LB' })
+    const job = await until(findJob, 'the shutdown')
+    expect(job.message.request).toEqual({ by: 'UPS', line: 'cluster shutdown' })
+  })
+})
