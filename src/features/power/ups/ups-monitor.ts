@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import type { Post } from '../../incidents/cards/post-incident.ts'
 import type { Power } from '../power.ts'
-import { type Facts, hasEnded, type Outage, type PageResult, type UpsState } from './outage.ts'
+import { type Facts, hasEnded, type Outage, type PageResult, type RuleOrder, type UpsState } from './outage.ts'
 import type { RuleJobs } from './rule-jobs.ts'
 import { buildUpsCards } from './ups-cards.ts'
 import { advance } from './ups-state.ts'
@@ -20,6 +20,15 @@ interface Options {
   posts: readonly Post[]
   hash(value: unknown): string
   now(): number
+}
+
+/** The worker that has stored an order has this long to queue it, before another one takes it for killed. */
+const takeOverAfterMs = 2000
+
+function needsQueueing({ atMs, end }: RuleOrder, { job, nowMs }: Facts): boolean {
+  if (atMs === nowMs) return true
+  if (end || nowMs - atMs < takeOverAfterMs) return false
+  return job === undefined || job.state === 'queued'
 }
 
 /**
@@ -43,15 +52,24 @@ export class UpsMonitor {
     const facts = await this.#readFacts(before)
     if (!facts) return
 
-    // A reading counts only if nothing was stored since before it was taken. So an older one never follows a newer one.
-    const next = advance(before, facts)
-    const isChanged = !isDeepStrictEqual(next, before)
-    const stored = isChanged
-      ? await store.update(cluster, (current) => (current.version === before.version ? next : current))
-      : before
-    if (!isDeepStrictEqual({ ...stored, version: before.version }, next)) return
+    const stored = await this.#replace(before, advance(before, facts))
+    if (stored) await this.#act(stored, facts)
+  }
 
-    await this.#act(stored, facts)
+  /**
+   * A reading counts only if nothing was stored since before it was taken, so that an older one never follows a newer one. Returns
+   * nothing if another process was faster.
+   */
+  async #replace(before: UpsState, next: UpsState): Promise<UpsState | undefined> {
+    const { cluster, store } = this.#options
+    if (isDeepStrictEqual(next, before)) return before
+
+    let isFirst = false
+    const stored = await store.update(cluster, (current) => {
+      isFirst = current.version === before.version
+      return isFirst ? next : current
+    })
+    return isFirst ? stored : undefined
   }
 
   async #readFacts({ outage }: UpsState): Promise<Facts | undefined> {
@@ -82,12 +100,11 @@ export class UpsMonitor {
   }
 
   /** The job comes first, since the battery does not wait. People are told also if it cannot be queued. */
-  async #act(state: UpsState, { job }: Facts): Promise<void> {
+  async #act(state: UpsState, facts: Facts): Promise<void> {
     const { outage } = state
-    const hasBegun = job !== undefined && job.endedAt === undefined && job.state !== 'queued'
 
     try {
-      if (outage?.order && !outage.order.end && !hasBegun) await this.#options.jobs.queue(outage, outage.order)
+      if (outage?.order && needsQueueing(outage.order, facts)) await this.#options.jobs.queue(outage, outage.order)
     } finally {
       await this.#show(state)
       if (outage?.page?.state === 'due') await this.#show(await this.#page(outage))
