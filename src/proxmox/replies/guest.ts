@@ -51,7 +51,13 @@ export const GuestStateReply: z.ZodType<GuestState> = z
   )
 
 export const NodeGuestsReply = z.array(
-  z.object({ vmid: Num, name: Text.default(''), status: GuestStatus, uptime: Num.default(0) }),
+  z.object({
+    vmid: Num,
+    name: Text.default(''),
+    status: GuestStatus,
+    uptime: Num.default(0),
+    lock: z.string().optional(),
+  }),
 )
 
 /** A setting that a running guest does not have yet: it takes effect with the next start. */

@@ -1,0 +1,163 @@
+import { z } from 'zod'
+import { readCeph } from '../../src/cluster/ceph/read.ts'
+import { refuseWithoutQuorum, someNode } from '../../src/cluster/guests/ha-state.ts'
+import { listNames } from '../../src/cluster/guests/selection.ts'
+import { asDetail } from '../../src/core/cards/marks.ts'
+import { defineCommand, type Explanation, run } from '../../src/core/command.ts'
+import { readResources } from '../../src/core/guests/find.ts'
+import { fill } from '../../src/core/language.ts'
+import type { Field } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { formatDuration } from '../../src/core/time.ts'
+import { tryWithin } from '../../src/core/try-within.ts'
+import type { UpsReading } from '../../src/features/power/power.ts'
+import { defaultDownSeconds, findForceAfterSeconds } from '../../src/features/power/shutdown/battery.ts'
+import { shutdownFlags } from '../../src/features/power/shutdown/ceph-flags.ts'
+import { describeOwnFate } from '../../src/features/power/shutdown/own-place.ts'
+import { planWords, type SayInPlan } from '../../src/features/power/shutdown/plan-texts.ts'
+import { type HaCase, judgeHa, refuseHarmfulDisarm } from '../../src/features/power/shutdown/release-ha.ts'
+import { isStillOwed } from '../../src/features/power/shutdown/remember.ts'
+import { shutdownTexts } from '../../src/features/power/shutdown/texts.ts'
+import type { MeasuredShutdown } from '../../src/features/power/shutdown-record.ts'
+import clusterShutdown from '../../workers/cluster/cluster-shutdown.ts'
+
+const upsTimeoutMs = 2000
+
+/** Shuts down all guests and nodes, so that `cluster start` can bring them back as they were. */
+export default defineCommand({
+  aliases: { es: ['apagar'] },
+  role: 'admin',
+  risk: 'destroys',
+  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  args: z.object({}),
+  text: {
+    en: {
+      summary: 'Shut down all guests and nodes in order, and remember what ran',
+      args: {},
+      words: planWords.en,
+      refusals: shutdownTexts.en.refusals,
+    },
+    es: {
+      summary: 'Apagar en orden todos los guests y nodos, y recordar qué estaba en ejecución',
+      args: {},
+      words: planWords.es,
+      refusals: shutdownTexts.es.refusals,
+    },
+  },
+  phrases: {
+    en: ['(shut down|stop) the cluster', '(shut down|stop) the (whole|entire) cluster', 'shut down all nodes'],
+    es: [
+      'apagar el clúster',
+      'apagar todo el clúster',
+      'apagar el clúster (entero|completo)',
+      'apagar todos los nodos',
+    ],
+  },
+  examples: [{ say: 'cluster shutdown', plans: 'cluster-shutdown' }],
+  async plan({ proxmox, cluster, services, asker, say, signal }) {
+    const { power, drills } = services
+    const words = services.words[asker.language]
+    const labels = shutdownTexts[asker.language].words
+    const [resources, entries, options, ceph, ups, record] = await Promise.all([
+      readResources(proxmox, signal),
+      proxmox.haStatus({ signal }),
+      proxmox.clusterOptions({ signal }),
+      readCeph(proxmox, { signal }),
+      tryWithin(upsTimeoutMs, () => power.readUps(cluster)),
+      power.readShutdown(cluster),
+    ])
+
+    refuseWithoutQuorum({ entries }, cluster)
+    const ha = judgeHa(entries, options.shutdownPolicy)
+    refuseHarmfulDisarm(ha)
+
+    const place = power.findOwnPlace(cluster)
+    const ownFate = await describeOwnFate({ proxmox, say, signal }, place, resources)
+    const online = resources.nodes.filter(({ status }) => status !== 'offline').map(({ name }) => name)
+    const offline = resources.nodes.filter(({ status }) => status === 'offline').map(({ name }) => name)
+    const running = resources.guests.filter(
+      ({ node, status, template }) => online.includes(node) && status !== 'stopped' && !template,
+    )
+    const inHa = running.filter(({ haState }) => haState !== undefined && haState !== 'ignored')
+    const locked = running.filter(({ lock }) => lock !== undefined)
+    const hasCeph = ceph.state !== 'absent'
+    const canPowerOn = online.some((node) => ['lab', 'redfish', 'webhook'].includes(drills.means(node).restore))
+    const duration = describeDuration(record?.lastMeasured, ups, say)
+
+    const stubbornSentences = [say('asksFirst')]
+    if (ups?.state !== 'not-configured') {
+      stubbornSentences.push(fill(labels.forcesAfter, { time: formatDuration(findForceAfterSeconds(power, cluster)) }))
+    }
+
+    const shows: Field[] = [
+      { name: labels.guests, value: say('guestPlan', { count: running.length }) },
+      { name: labels.nodes, value: say('nodePlan', { nodes: online.join(', ') }) },
+      { name: labels.stubborn, value: stubbornSentences.join(' ') },
+      { name: labels.duration, value: duration.text },
+    ]
+    if (ownFate.text !== undefined) shows.push({ name: 'Quorum', value: ownFate.text })
+    if (ha !== 'unused') shows.push(asDetail({ name: 'HA', value: say(`ha-${ha}`) }))
+    if (hasCeph) shows.push(asDetail({ name: 'Ceph', value: say('cephPlan', { flags: shutdownFlags.join(', ') }) }))
+
+    const warnings = [...ownFate.warnings, ...duration.warnings]
+    if (!canPowerOn) warnings.push(say('noRemotePower'))
+    if (offline.length > 0) warnings.push(say('offline', { nodes: offline.join(', ') }))
+    if (locked.length > 0) warnings.push(say('locked', { guests: listNames(locked, words) }))
+    if (record && isStillOwed(record)) warnings.push(say('continues'))
+    if (ha === 'stops-guests' && inHa.length > 0) {
+      warnings.push(say('haForces', { time: formatDuration(defaultDownSeconds), guests: listNames(inHa, words) }))
+    }
+
+    return run(clusterShutdown.job({ orderedBy: 'person' }), {
+      title: say('title', { cluster }),
+      running: say('running', { cluster }),
+      node: someNode(resources),
+      shows,
+      warnings,
+      explain: explainByHand({ ha, hasCeph, nodes: online }, say),
+      // Guests come and go until a planned shutdown is due, and all of them are meant.
+      state: { nodes: online, ha, hasCeph, place, canPowerOn },
+    })
+  },
+})
+
+/** Compares the last shutdown with the battery. `ups` is missing if it has not answered in time. */
+function describeDuration(measured: MeasuredShutdown | undefined, ups: UpsReading | undefined, say: SayInPlan) {
+  const runtimeSeconds = ups?.state === 'read' ? ups.runtimeSeconds : undefined
+  const time = formatDuration((measured?.durationMs ?? 0) / 1000)
+
+  const sentences = [measured ? say('measured', { time, count: measured.guestCount }) : say('neverMeasured')]
+  const warnings: string[] = []
+  if (runtimeSeconds !== undefined) {
+    const runtime = formatDuration(runtimeSeconds)
+    sentences.push(say('runtime', { time: runtime }))
+    if (measured && measured.durationMs > runtimeSeconds * 1000)
+      warnings.push(say('batteryTooShort', { runtime, time }))
+  } else if (ups?.state !== 'not-configured') {
+    sentences.push(say('runtimeUnknown'))
+  }
+  return { text: sentences.join(' '), warnings }
+}
+
+function explainByHand(
+  { ha, hasCeph, nodes }: { ha: HaCase; hasCeph: boolean; nodes: string[] },
+  say: SayInPlan,
+): Explanation {
+  const shell: string[] = []
+  const clicks: string[] = []
+  if (ha === 'armed') {
+    shell.push('pvesh create /cluster/ha/status/disarm-ha --resource-mode ignore')
+    clicks.push(say('clickHa'))
+  }
+
+  shell.push(...nodes.map((node) => `pvesh create /nodes/${node}/stopall --force-stop 0`))
+  clicks.push(say('clickGuests'))
+  if (hasCeph) {
+    shell.push(...shutdownFlags.map((flag) => `pvesh set /cluster/ceph/flags/${flag} --value 1`))
+    clicks.push(say('clickCeph'))
+  }
+
+  shell.push(...nodes.map((node) => `pvesh create /nodes/${node}/status --command shutdown`))
+  clicks.push(say('clickNodes'))
+  return { shell, clicks }
+}

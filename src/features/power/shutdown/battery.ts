@@ -1,0 +1,26 @@
+/** How a shutdown spends what is left of the battery. */
+import type { Power, UpsStatus } from '../power.ts'
+
+const defaultForceAfterMs = 120_000
+/** The nodes need about this long once their guests are off. */
+const nodeReserveSeconds = 60
+/** However little is left, a guest gets this long to write its data. */
+const shortestGraceSeconds = 20
+
+/** As in the shutdown of a node, for a guest without `down=`. */
+export const defaultDownSeconds = 180
+
+export const findForceAfterSeconds = (power: Power, cluster: string): number =>
+  Math.ceil((power.findUpsRule(cluster)?.forceAfterMs ?? defaultForceAfterMs) / 1000)
+
+/** The order is kept while the battery would outlast a group that has to be forced, and then all other guests together. */
+export function hasTimeForOrder({ isBatteryLow, runtimeSeconds }: UpsStatus, forceAfterSeconds: number): boolean {
+  if (isBatteryLow) return false
+  return runtimeSeconds === undefined || runtimeSeconds > 2 * forceAfterSeconds + nodeReserveSeconds
+}
+
+/** How long a guest may take to shut down. The last minute of the battery belongs to the nodes. */
+export function findGraceSeconds({ runtimeSeconds }: UpsStatus, forceAfterSeconds: number): number {
+  const isLastMinute = runtimeSeconds !== undefined && runtimeSeconds <= nodeReserveSeconds
+  return isLastMinute ? Math.min(forceAfterSeconds, shortestGraceSeconds) : forceAfterSeconds
+}

@@ -1,0 +1,61 @@
+import { readCeph } from '../../../cluster/ceph/read.ts'
+import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
+
+/**
+ * With these, Ceph moves no data while its nodes leave and return one by one. `norecover` is left out on purpose: a write to a
+ * degraded object waits for its recovery, so a guest that boots before the flags are cleared could hang, and Quorum with it.
+ */
+export const shutdownFlags = ['noout', 'norebalance'] as const
+
+const timeoutMs = 10_000
+
+/** The nodes with a monitor of Ceph. They only decide the order of the nodes, so a failed read gives none. */
+export async function readMonitorNodes(
+  proxmox: Proxmox,
+  online: readonly string[],
+  options: CallOptions,
+): Promise<string[]> {
+  try {
+    const cephNode = Object.keys(await proxmox.cephVersions(options)).find((node) => online.includes(node))
+    if (cephNode === undefined) return []
+    return (await proxmox.cephMonitors(cephNode, options)).map(({ node }) => node)
+  } catch {
+    return []
+  }
+}
+
+/** The guests are off by now, so a Ceph that does not answer is no reason to leave the nodes on. @returns warnings */
+export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
+  const { proxmox, change, say } = shutdown.context
+  const { record } = shutdown
+
+  const { state } = await readCeph(proxmox, { timeoutMs })
+  if (state === 'absent') return []
+  if (state !== 'running') return [say('flagsNotSet')]
+
+  // The node that answers may have no Ceph.
+  const options: CallOptions = { timeoutMs }
+  const monitor = record.nodes.find(({ isCephMonitor }) => isCephMonitor)
+  if (monitor) options.prefer = monitor.name
+
+  try {
+    const found = await proxmox.cephFlags(options)
+    const missing = shutdownFlags.filter((flag) => !found.includes(flag))
+    record.cephFlags = [...new Set([...record.cephFlags, ...missing])]
+    await shutdown.save()
+
+    for (const flag of missing) {
+      const isDone = async () => (await proxmox.cephFlags(options)).includes(flag)
+      const send = () => proxmox.setCephFlag(flag, true, options)
+      const call = `PUT /cluster/ceph/flags/${flag}`
+      await change('ceph', { call, id: `${flag}=1`, isDone, send }, shutdownFlags.indexOf(flag) + 2)
+    }
+
+    const set = await proxmox.cephFlags(options)
+    return shutdownFlags.every((flag) => set.includes(flag)) ? [] : [say('flagsNotSet')]
+  } catch (error) {
+    if (!isFailedCall(error)) throw error
+    return [say('flagsNotSet')]
+  }
+}

@@ -1,0 +1,90 @@
+import { guestTitle } from '../../../cluster/guests/guest.ts'
+import { type Action, commandButton, type Field } from '../../../core/message.ts'
+import { formatDuration } from '../../../core/time.ts'
+import type { GuestStop } from './guest-stop.ts'
+import type { ShutdownContext } from './shutdown-job.ts'
+
+/** The name of the line in the job's thread. */
+export const questionLine = 'question'
+
+const maxGuestsShown = 10
+
+/** A button of a line in a thread does not know the cluster of its job. */
+export const clusterButton = ({ job }: Pick<ShutdownContext, 'job'>, line: string, label: string): Action =>
+  commandButton(`${line} cluster:${job.cluster}`, label)
+
+/**
+ * Asks whether guests that do not shut down should be forced. The button runs `vm stop`, with the role of the person who clicks.
+ * That works because the shutdown locks no guest, and it goes on however a guest comes to be off.
+ */
+export class ForceQuestion {
+  readonly #context: ShutdownContext
+  /** Tells whether the question has changed. */
+  #shownJson = ''
+  #openedAtMs: number | undefined
+  #earlierOpenMs = 0
+
+  constructor(context: ShutdownContext) {
+    this.#context = context
+  }
+
+  /** How long the job has waited for a person. */
+  get openMs(): number {
+    return this.#earlierOpenMs + Date.now() - (this.#openedAtMs ?? Date.now())
+  }
+
+  async ask(late: readonly GuestStop[]): Promise<void> {
+    if (late.length === 0) return this.close()
+
+    const { say, says, shows, job } = this.#context
+    const shown = late.slice(0, maxGuestsShown)
+    const fields = shown.map((stop): Field => ({ name: guestTitle(stop.guest), value: this.#explain(stop) }))
+    const json = JSON.stringify([late.length, fields])
+    if (json === this.#shownJson) return
+
+    const actions = this.#offerForce(shown)
+    actions.push(commandButton(`job cancel ${job.id}`, say('cancelButton')))
+    const title = say('question', { count: late.length })
+    await says(questionLine, { title, state: 'waiting', text: say('questionText'), fields, actions })
+    await shows([{ name: say('answer'), value: say('answerNeeded'), tone: 'warning' }])
+
+    this.#shownJson = json
+    this.#openedAtMs ??= Date.now()
+  }
+
+  async close(): Promise<void> {
+    if (this.#openedAtMs === undefined) return
+
+    this.#earlierOpenMs = this.openMs
+    this.#openedAtMs = undefined
+    this.#shownJson = ''
+
+    const { say, says, shows } = this.#context
+    await says(questionLine, { title: say('questionClosed'), state: 'info' })
+    await shows([{ name: say('answer'), value: say('answerNotNeeded'), weight: 'detail' }])
+  }
+
+  #offerForce(stops: readonly GuestStop[]): Action[] {
+    const { say } = this.#context
+    const guests = stops
+      .filter(({ sighting }) => sighting.state === 'running' && !sighting.lock)
+      .map(({ guest }) => guest)
+    const [first] = guests
+    if (!first) return []
+
+    const vmids = guests.map(({ vmid }) => vmid).join(',')
+    const button =
+      guests.length === 1
+        ? clusterButton(this.#context, `vm stop ${vmids}`, say('forceOne', { name: first.name }))
+        : clusterButton(this.#context, `vm stop vmids:${vmids}`, say('forceMany', { count: guests.length }))
+    return [{ ...button, style: 'danger' }]
+  }
+
+  #explain({ guest, sighting, request, refusal }: GuestStop): string {
+    const { say } = this.#context
+    if (sighting.state !== 'running') return say('lateUnknown', { node: guest.node })
+    if (sighting.lock !== undefined) return say('lateLocked', { lock: sighting.lock, vmid: guest.vmid })
+    if (request) return say('lateIgnores', { time: formatDuration(request.timeoutSeconds) })
+    return refusal === undefined ? say('lateUnanswered') : say('lateRefused', { reason: refusal })
+  }
+}

@@ -1,0 +1,101 @@
+/** The requests that stop one guest, and what has come of them. */
+import { taskType } from '../../../cluster/guests/guest-job.ts'
+import { Refused } from '../../../core/errors.ts'
+import type { Params } from '../../../proxmox/port.ts'
+import { parseUpid } from '../../../proxmox/tasks/upid.ts'
+import type { RunningGuest, Sighting } from './read-guests.ts'
+import { isFailedCall, type ShutdownContext } from './shutdown-job.ts'
+
+/** Times are on the clock of Proxmox. */
+export interface GuestStop {
+  guest: RunningGuest
+  /** The round of its shutdown in the step `guests`. The next round is its stop by force. */
+  round: number
+  isThroughHa: boolean
+  sighting: Sighting
+  /** When the groups before it were done. */
+  turnAtSeconds?: number
+  request?: { atSeconds: number; timeoutSeconds: number }
+  failedRequestCount: number
+  /** Why Proxmox has refused its shutdown, in Proxmox's words. */
+  refusal?: string | undefined
+  forcedAtSeconds?: number
+}
+
+/** A request that has failed this often is not sent again. */
+export const requestsAllowed = 3
+
+const timeoutMs = 10_000
+
+/** A request that fails is noted and does not hold up the other guests. */
+export async function requestShutdown(
+  context: ShutdownContext,
+  stop: GuestStop,
+  timeoutSeconds: number,
+): Promise<void> {
+  try {
+    const upid = await send(context, stop, 'shutdown', { timeout: timeoutSeconds })
+    // After a crash the task has the time of the real request, which may be later than the one in the record.
+    stop.request = { atSeconds: parseUpid(upid).starttime, timeoutSeconds }
+  } catch (error) {
+    if (!isFailedCall(error)) throw error
+    stop.failedRequestCount++
+    if (error instanceof Refused) stop.refusal = error.raw
+  }
+}
+
+/** Whether it has worked shows in the state of the guest. */
+export async function requestForce(context: ShutdownContext, stop: GuestStop): Promise<void> {
+  try {
+    // A shutdown that still waits holds the lock of the guest. Proxmox can overrule it since 8.2, except for HA.
+    const { major, minor } = (await context.proxmox.capabilities()).version
+    const canOverrule = !stop.isThroughHa && (major > 8 || (major === 8 && minor >= 2))
+    await send(context, stop, 'stop', canOverrule ? { 'overrule-shutdown': true } : {})
+  } catch (error) {
+    if (!isFailedCall(error)) throw error
+  }
+}
+
+function send(
+  { effect, proxmox }: ShutdownContext,
+  { guest, round }: GuestStop,
+  action: 'shutdown' | 'stop',
+  params: Params,
+) {
+  const task = {
+    node: guest.node,
+    types: [taskType(guest, action), 'hastop'],
+    id: String(guest.vmid),
+    send: () => proxmox.guestPower(guest, action, params, { timeoutMs }),
+  }
+  return effect('guests', task, action === 'shutdown' ? round : round + 1)
+}
+
+/** Asks the tasks whether a guest that took long was stopped by force: by a person, or by HA when its timeout ended. */
+export async function wasStoppedByForce({ proxmox }: ShutdownContext, stop: GuestStop): Promise<boolean> {
+  const { guest, request } = stop
+  const filter = { source: 'all', vmid: guest.vmid, since: request?.atSeconds ?? stop.turnAtSeconds ?? 0 } as const
+  const tasks = await proxmox.tasks(guest.node, filter, { timeoutMs }).catch(() => [])
+
+  return tasks.some(({ type, starttime, endtime = starttime }) => {
+    if (type === taskType(guest, 'stop')) return true
+    const hasTimedOut = request !== undefined && endtime - starttime >= request.timeoutSeconds
+    return stop.isThroughHa && type === taskType(guest, 'shutdown') && hasTimedOut
+  })
+}
+
+/** Only root may stop a guest that a backup has locked. The shutdown of a node ends its backups too. */
+export async function abortBackups({ proxmox, change }: ShutdownContext, node: string, round: number): Promise<void> {
+  const listBackups = () => proxmox.tasks(node, { source: 'active', typefilter: 'vzdump' }, { timeoutMs })
+  const listRunning = async () => (await listBackups()).filter(({ endtime }) => endtime === undefined)
+  const abort = {
+    call: `DELETE /nodes/${node}/tasks`,
+    id: 'vzdump',
+    isDone: async () => (await listRunning()).length === 0,
+    send: async () => Promise.all((await listRunning()).map(({ upid }) => proxmox.stopTask(upid))),
+  }
+
+  await change('guests', abort, round).catch((error: unknown) => {
+    if (!isFailedCall(error)) throw error
+  })
+}

@@ -1,0 +1,144 @@
+/** What the card of a shutdown says in the end. */
+import { listNames } from '../../../cluster/guests/selection.ts'
+import { asDetail } from '../../../core/cards/marks.ts'
+import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
+import { commandButton, type Field, type Tone } from '../../../core/message.ts'
+import { formatDuration } from '../../../core/time.ts'
+import type { Outcome, Results } from '../../../core/worker.ts'
+import type { ShutdownRecord } from '../shutdown-record.ts'
+import { shutdownFlags } from './ceph-flags.ts'
+import { clusterButton, questionLine } from './force-question.ts'
+import { findDisarmMode } from './release-ha.ts'
+import type { EndedEarly, ShutdownContext } from './shutdown-job.ts'
+import type { NodeEnd } from './stop-nodes.ts'
+
+interface ShutdownResult {
+  ends: Record<string, NodeEnd>
+  /** There is none while a node still runs. */
+  durationMs: number | undefined
+  leftVmids: readonly number[]
+  warnings: string[]
+}
+
+const endTones: Record<NodeEnd, Tone> = {
+  off: 'off',
+  silent: 'off',
+  unseen: 'unknown',
+  unknown: 'unknown',
+  'still-on': 'bad',
+  'not-commanded': 'bad',
+  booted: 'warning',
+}
+
+const timeoutMs = 5000
+
+export function describeShutdown(context: ShutdownContext, record: ShutdownRecord, result: ShutdownResult): Outcome {
+  const { say, job, words } = context
+  const ends = Object.entries(result.ends)
+  const listNodes = (...wanted: NodeEnd[]) => ends.filter(([, end]) => wanted.includes(end)).map(([name]) => name)
+
+  const leftVmids = new Set(result.leftVmids)
+  const stopped = record.guests.filter(({ vmid, stoppedAtSeconds }) => stoppedAtSeconds && !leftVmids.has(vmid))
+  const forced = stopped.filter(({ wasForced }) => wasForced)
+
+  const fields: Field[] = [
+    { name: say('guests'), value: say('guestsStopped', { count: stopped.length }) },
+    { name: say('nodes'), value: say('nodesCommanded', { count: ends.length - listNodes('not-commanded').length }) },
+    ...ends.map(([name, end]) => ({ name, value: say(`node-${end}`), tone: endTones[end] })),
+  ]
+  if (record.haChange !== 'none') fields.push(asDetail({ name: 'HA', value: say(`ha-${record.haChange}`) }))
+  if (record.cephFlags.length > 0) {
+    fields.push(asDetail({ name: 'Ceph', value: say('flagsSet', { flags: record.cephFlags.join(', ') }) }))
+  }
+  if (result.durationMs !== undefined)
+    fields.push({ name: say('duration'), value: formatDuration(result.durationMs / 1000) })
+
+  const warnings = [...result.warnings]
+  if (forced.length > 0) warnings.push(say('forced', { guests: listNames(forced, words) }))
+
+  const running = listNodes('still-on', 'not-commanded', 'booted')
+  const unknown = listNodes('unknown')
+  const doubtful = [...running, ...unknown]
+  if (doubtful.length > 0) warnings.push(say('checkNodes', { nodes: doubtful.join(', ') }))
+
+  const outcome: Outcome = { values: { cluster: job.cluster }, fields, warnings, actions: [startButton(context)] }
+  if (unknown.length > 0) outcome.title = say('titleUnknown', { cluster: job.cluster, nodes: unknown.join(', ') })
+  if (running.length > 0) outcome.title = say('titlePartly', { cluster: job.cluster, nodes: running.join(', ') })
+  return outcome
+}
+
+export function describeEarlyEnd(
+  context: ShutdownContext,
+  reason: EndedEarly['reason'],
+  record: ShutdownRecord | undefined,
+): Outcome {
+  const { say, job } = context
+  const values = { cluster: job.cluster }
+  const title = say(`title-${reason}`, values)
+  if (record?.shown.job !== job.id) return { title, warnings: [say('nothingChanged')] }
+
+  const actions = record.phase === 'started' ? [] : [startButton(context)]
+  const hasCommandedAll = record.nodes.every(({ commandedAtMs }) => commandedAtMs !== undefined)
+  if (hasCommandedAll) {
+    return {
+      title: say('titleInterrupted', values),
+      fields: [{ name: say('nodes'), value: say('nodesUnwatched') }],
+      actions,
+    }
+  }
+  if (record.phase === 'started') return { title, warnings: [say('startedSince')] }
+
+  const stoppedCount = record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds !== undefined).length
+  const commanded = record.nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined).map(({ name }) => name)
+  const nodesText =
+    commanded.length > 0 ? say('leftCommanded', { nodes: commanded.join(', ') }) : say('noNodeCommanded')
+  const fields = [
+    { name: say('guests'), value: say('guestsAsked', { asked: stoppedCount, count: record.guests.length }) },
+    { name: say('nodes'), value: nodesText },
+  ]
+  return { title, fields, warnings: [say('nextSteps')], actions }
+}
+
+const startButton = ({ say }: ShutdownContext) => commandButton('cluster start', say('startButton'))
+
+/** After a failure or a cancel. It takes the place of a question that is still open. */
+export async function offerNextSteps(context: ShutdownContext): Promise<void> {
+  const { power, job, say, says } = context
+  const record = await power.readShutdown(job.cluster)
+  if (record?.shown.job !== job.id) return
+
+  const actions = [
+    clusterButton(context, 'cluster start', say('startButton')),
+    clusterButton(context, 'cluster shutdown', say('continueButton')),
+  ]
+  await says(questionLine, { title: say('unfinished'), state: 'warning', text: say('nextSteps'), actions })
+}
+
+/** Reads what an unfinished shutdown has left. What cannot be read is said to be unknown. */
+export async function listLeftovers(
+  context: Pick<ShutdownContext, 'proxmox' | 'say' | 'words'> & { results: Results },
+): Promise<string[]> {
+  const { proxmox, say, words, results } = context
+  const beginning = results.remember as { result: { runningVmids: number[] } } | undefined
+  if (!beginning) return []
+
+  const [resources, entries, flags] = await Promise.all([
+    withCurrentGuests(proxmox)
+      .resources({ timeoutMs })
+      .catch(() => undefined),
+    proxmox.haStatus({ timeoutMs }).catch(() => []),
+    proxmox.cephFlags({ timeoutMs }).catch((): string[] => []),
+  ])
+  const ranVmids = new Set(beginning.result.runningVmids)
+  const off = resources?.guests.filter(({ vmid, status }) => ranVmids.has(vmid) && status === 'stopped') ?? []
+  const setFlags = shutdownFlags.filter((flag) => flags.includes(flag))
+
+  const lines: string[] = []
+  if (!resources) lines.push(say('leftUnknown'))
+  if (off.length > 0) lines.push(say('leftOff', { guests: listNames(off, words) }))
+  if ('ha' in results && !('guests' in results)) lines.push(say('leftStopping'))
+  if (findDisarmMode(entries) !== undefined) lines.push(say('leftDisarmed'))
+  if (setFlags.length > 0) lines.push(`Ceph: ${say('flagsSet', { flags: setFlags.join(', ') })}`)
+  if ('nodes' in results) lines.push(say('leftNodes'))
+  return [...lines, say('nextSteps')]
+}

@@ -1,0 +1,51 @@
+/** What a shutdown does to Quorum itself. */
+import { isOnOwnCeph } from '../../../cluster/ceph/read.ts'
+import { storagesInUse } from '../../../cluster/guests/config/parse.ts'
+import type { Guest, Proxmox, Resources } from '../../../proxmox/port.ts'
+import type { OwnPlace } from '../power.ts'
+import type { SayInPlan } from './plan-texts.ts'
+
+export interface OwnFate {
+  /** There is none if quorum.yaml names a place that does not run. */
+  text?: string
+  warnings: string[]
+}
+
+export async function describeOwnFate(
+  { proxmox, say, signal }: { proxmox: Proxmox; say: SayInPlan; signal: AbortSignal },
+  place: OwnPlace,
+  { nodes, guests }: Resources,
+): Promise<OwnFate> {
+  if (place.kind === 'not-stated') return { text: say('ownNotStated'), warnings: [] }
+
+  if (place.kind === 'node') {
+    const node = nodes.find(
+      ({ name, status }) => name.toLowerCase() === place.node.toLowerCase() && status !== 'offline',
+    )
+    if (!node) return { warnings: [say('ownMissing', { place: place.node })] }
+    return { text: say('ownNode', { node: node.name }), warnings: [] }
+  }
+
+  const guest = guests.find(({ vmid, status }) => vmid === place.vmid && status === 'running')
+  if (!guest) return { warnings: [say('ownMissing', { place: place.vmid })] }
+
+  const values = { name: guest.name, vmid: guest.vmid, node: guest.node }
+  const risks = await readRisks(proxmox, guest, signal)
+  return { text: say('ownGuest', values), warnings: risks.map((risk) => say(risk, values)) }
+}
+
+type OwnRisk = 'ownNoBoot' | 'ownInHa' | 'ownOnCeph'
+
+async function readRisks(proxmox: Proxmox, guest: Guest, signal: AbortSignal): Promise<OwnRisk[]> {
+  const [config, storages] = await Promise.all([
+    proxmox.guestConfig(guest, { signal }),
+    proxmox.storageConfig({ signal }),
+  ])
+  const cephStorages = storages.filter(isOnOwnCeph).map(({ storage }) => storage)
+
+  const risks: OwnRisk[] = []
+  if (config.onboot !== '1') risks.push('ownNoBoot')
+  if (guest.haState !== undefined && guest.haState !== 'ignored') risks.push('ownInHa')
+  if (storagesInUse(config).some(({ storage }) => cephStorages.includes(storage))) risks.push('ownOnCeph')
+  return risks
+}

@@ -1,0 +1,89 @@
+import type { Same } from '../../../core/language.ts'
+
+const en = {
+  title: 'Shut down the whole cluster {cluster}',
+  running: 'Shutting down cluster {cluster}',
+  guestPlan: 'Running: {count}. They shut down in reverse start order, and `cluster start` starts them again.',
+  nodePlan: '{nodes}, after the guests.',
+  'ha-armed': 'Disarmed with ignore until `cluster start`.',
+  'ha-ignoring': 'Already disarmed with ignore. It stays so.',
+  'ha-stops-guests': 'Its guests are set to stopped until `cluster start`.',
+  cephPlan: 'The flags {flags} are set. Nodes with a monitor go last.',
+  asksFirst: 'Quorum asks you before it forces the guest.',
+  haForces:
+    'HA stops its guests itself here, and asks nobody: it forces them after their down= time, or after {time}. In HA: {guests}.',
+  neverMeasured: 'Never measured. This shutdown measures it.',
+  measured: 'The last shutdown took {time}, with {count} guests.',
+  runtime: 'The battery lasts {time}.',
+  runtimeUnknown: 'The runtime of the battery is unknown.',
+  batteryTooShort:
+    'The battery lasts {runtime}, and the last shutdown took {time}. The power may end before the nodes are off.',
+  ownNotStated:
+    'If Quorum runs in a guest of this cluster, it stops itself halfway and the nodes stay on: set runsQuorumOn for the cluster in quorum.yaml first.',
+  ownNode: 'It runs on {node}, which goes last. It cannot answer until that node is on again.',
+  ownGuest:
+    'Its guest {name} stays on and goes down with {node}, the last node. It cannot answer until that node is on again.',
+  ownMissing:
+    'quorum.yaml says that Quorum runs on {place}, which does not run in this cluster. Correct runsQuorumOn, or Quorum may stop itself halfway.',
+  ownNoBoot:
+    "Quorum's guest {name} does not start with its node, so Quorum stays off. First: `vm set {vmid} onboot:yes`",
+  ownInHa:
+    "HA manages Quorum's guest {name}. It may not start again by itself, and its node may reset instead of switching off. First: `ha remove {vmid}`",
+  ownOnCeph:
+    "Quorum's guest {name} has a disk on Ceph. It can hang while the nodes go down, and starts only once Ceph is back. Move it to a local storage.",
+  noRemotePower:
+    'No node can be powered on remotely: somebody must press a power button. Wake-on-LAN needs a node that runs.',
+  offline: 'Offline, so Quorum cannot shut them down or see their guests: {nodes}.',
+  locked: 'The shutdown waits for the backup, migration or other lock of: {guests}.',
+  continues: 'An earlier shutdown was not undone. `cluster start` will also start the guests that it stopped.',
+  clickHa: 'Datacenter → HA: disarm HA with the mode "ignore", if it is offered',
+  clickGuests: 'On each node: Bulk Actions → Bulk Shutdown',
+  clickCeph: 'On a node: Ceph → OSD → Manage Global Flags',
+  clickNodes: 'On each node: Shutdown',
+}
+
+const es: Same<typeof en> = {
+  title: 'Apagar todo el clúster {cluster}',
+  running: 'Apagando el clúster {cluster}',
+  guestPlan: 'En ejecución: {count}. Se apagan en orden inverso al de inicio, y `cluster start` los inicia otra vez.',
+  nodePlan: '{nodes}, después de los guests.',
+  'ha-armed': 'Se desarma con ignore hasta `cluster start`.',
+  'ha-ignoring': 'Ya está desarmada con ignore. Sigue así.',
+  'ha-stops-guests': 'Sus guests quedan en stopped hasta `cluster start`.',
+  cephPlan: 'Se activan los indicadores {flags}. Los nodos con un monitor van al final.',
+  asksFirst: 'Quorum te pregunta antes de forzarlo.',
+  haForces:
+    'Aquí HA detiene sus guests y no pregunta: los fuerza después de su tiempo down=, o de {time}. En HA: {guests}.',
+  neverMeasured: 'Nunca se midió. Este apagado la mide.',
+  measured: 'El último apagado tomó {time}, con {count} guests.',
+  runtime: 'La batería dura {time}.',
+  runtimeUnknown: 'No se sabe cuánto dura la batería.',
+  batteryTooShort:
+    'La batería dura {runtime}, y el último apagado tomó {time}. La energía puede acabarse antes de que los nodos se apaguen.',
+  ownNotStated:
+    'Si Quorum se ejecuta en un guest de este clúster, se detiene a sí mismo a medio camino y los nodos siguen encendidos: define antes runsQuorumOn para el clúster en quorum.yaml.',
+  ownNode: 'Se ejecuta en {node}, que va al final. No podrá responder hasta que ese nodo se encienda.',
+  ownGuest:
+    'Su guest {name} sigue encendido y se apaga con {node}, el último nodo. No podrá responder hasta que ese nodo se encienda.',
+  ownMissing:
+    'quorum.yaml dice que Quorum se ejecuta en {place}, que no está en ejecución en este clúster. Corrige runsQuorumOn, o Quorum puede detenerse a medio camino.',
+  ownNoBoot:
+    'El guest de Quorum, {name}, no inicia con su nodo, así que Quorum seguirá apagado. Primero: `vm set {vmid} onboot:yes`',
+  ownInHa:
+    'HA administra el guest de Quorum, {name}. Puede que no vuelva a iniciar solo, y que su nodo se reinicie en vez de apagarse. Primero: `ha remove {vmid}`',
+  ownOnCeph:
+    'El guest de Quorum, {name}, tiene un disco en Ceph. Puede bloquearse mientras se apagan los nodos, y solo inicia cuando Ceph vuelve. Muévelo a un almacenamiento local.',
+  noRemotePower:
+    'Ningún nodo se puede encender a distancia: alguien tendrá que presionar un botón de encendido. Wake-on-LAN necesita un nodo encendido.',
+  offline: 'Fuera de línea, así que Quorum no puede apagarlos ni ver sus guests: {nodes}.',
+  locked: 'El apagado espera el respaldo, la migración u otro bloqueo de: {guests}.',
+  continues: 'Un apagado anterior no se revirtió. `cluster start` también iniciará los guests que aquel detuvo.',
+  clickHa: 'Datacenter → HA: desarma HA con el modo «ignore», si se ofrece',
+  clickGuests: 'En cada nodo: Bulk Actions → Bulk Shutdown',
+  clickCeph: 'En un nodo: Ceph → OSD → Manage Global Flags',
+  clickNodes: 'En cada nodo: Shutdown',
+}
+
+export const planWords = { en, es }
+
+export type SayInPlan = (key: keyof typeof en, values?: Record<string, string | number>) => string

@@ -1,0 +1,199 @@
+/** The steps of a shutdown, in their order. */
+import { listNames } from '../../../cluster/guests/selection.ts'
+import { Refused } from '../../../core/errors.ts'
+import { formatDuration } from '../../../core/time.ts'
+import type { Outcome } from '../../../core/worker.ts'
+import { expectClusterToStayOff, expectGuestsToStop } from '../expected-events.ts'
+import type { ShutdownRecord } from '../shutdown-record.ts'
+import { findForceAfterSeconds } from './battery.ts'
+import { readMonitorNodes, setCephFlags } from './ceph-flags.ts'
+import { describeEarlyEnd, describeShutdown } from './outcome.ts'
+import { type RunningGuest, surveyGuests } from './read-guests.ts'
+import { type HaRoute, releaseHa, waitUntilHaRests } from './release-ha.ts'
+import { addLateGuests, openRecord } from './remember.ts'
+import { EndedEarly, type ShutdownContext, ShutdownJob } from './shutdown-job.ts'
+import { GuestStopper, type StoppedGuests } from './stop-guests.ts'
+import { NodeStopper, probeNode, readNodeOrder, type SeenNode } from './stop-nodes.ts'
+
+/** The result of the step `remember`. */
+export interface Beginning {
+  beganAtMs: number
+  nodes: SeenNode[]
+  runningVmids: number[]
+}
+
+/** Further passes stop what somebody, or HA, has started meanwhile. */
+const passesAllowed = 3
+const timeoutMs = 5000
+
+export async function runShutdown(context: ShutdownContext): Promise<Outcome> {
+  try {
+    return await runSteps(context)
+  } catch (error) {
+    if (!(error instanceof EndedEarly)) throw error
+    return describeEarlyEnd(context, error.reason, await context.power.readShutdown(context.job.cluster))
+  }
+}
+
+async function runSteps(context: ShutdownContext): Promise<Outcome> {
+  const { step, job, shows, say } = context
+  const { shutdown, beginning } = await begin(context)
+  const { record } = shutdown
+  if (shutdown.battery) {
+    const time = formatDuration(findForceAfterSeconds(context.power, job.cluster))
+    await shows([{ name: say('stubborn'), value: say('forcesAfter', { time }) }])
+  }
+
+  /** Runs a step only while the shutdown has its reason. The result of a step that is done is returned in any case. */
+  const guard =
+    <T>(work: () => Promise<T>) =>
+    async (): Promise<T> => {
+      await shutdown.requireReason()
+      return work()
+    }
+
+  if (record.phase === 'stopping') await expectGuestsToStop(context)
+  const ha = await step(
+    'ha',
+    guard(() => releaseHa(shutdown)),
+  )
+  const guests = await step(
+    'guests',
+    guard(() => stopGuests(shutdown, beginning, ha.route)),
+  )
+  const prepare = async () => {
+    const flagWarnings = await setCephFlags(shutdown)
+    return ha.route === 'through-ha' ? [...flagWarnings, ...(await waitUntilHaRests(shutdown))] : flagWarnings
+  }
+  const lastWarnings = await step('ceph', guard(prepare))
+  const order = await step('nodes', () => readNodeOrder(shutdown, beginning.nodes))
+
+  const isWhole = record.id === job.id
+  const measure = async () => {
+    const durationMs = Date.now() - beginning.beganAtMs - guests.waitedForPersonMs
+    if (isWhole) record.lastMeasured = { durationMs, guestCount: beginning.runningVmids.length, endedAtMs: Date.now() }
+    await shutdown.save()
+    return durationMs
+  }
+
+  if (record.phase === 'stopping') {
+    await requireSameBoot(context, beginning.nodes)
+    await shutdown.requireReason()
+    // Quorum may go down with its node, and then cannot measure the rest.
+    if (context.power.findOwnPlace(job.cluster).kind !== 'not-stated') await measure()
+  }
+
+  await expectClusterToStayOff(context)
+  const nodes = new NodeStopper(shutdown, beginning.nodes, order)
+  await nodes.commandAll({ mayFence: ha.route !== 'direct' })
+  const ends = await step('down', () => nodes.readEnds())
+
+  const hasRunningNode = Object.values(ends).some((end) => end === 'still-on' || end === 'not-commanded')
+  const durationMs = hasRunningNode ? undefined : await step('down', measure, 2)
+  const warnings = [...ha.warnings, ...guests.warnings, ...lastWarnings]
+  return describeShutdown(context, record, { ends, durationMs, warnings, leftVmids: guests.leftVmids })
+}
+
+/** Writes the record, or finds that of an earlier attempt. @throws EndedEarly */
+async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob; beginning: Beginning }> {
+  const { power, job, payload, step } = context
+  const [reading, earlier] = await Promise.all([power.readUps(job.cluster), power.readShutdown(job.cluster)])
+  const isResumed = earlier?.shown.job === job.id
+
+  const hasCommandedNodes = isResumed && earlier.phase !== 'stopping'
+  if (payload.orderedBy === 'ups' && !hasCommandedNodes) {
+    if (reading.state !== 'read') throw new EndedEarly('battery-unconfirmed')
+    if (reading.source !== 'battery') throw new EndedEarly('mains-back')
+  }
+
+  const isTakenBack = isResumed && (earlier.phase === 'starting' || earlier.phase === 'started')
+  if (isTakenBack || (isResumed && new ShutdownJob(context, earlier).isStale)) throw new EndedEarly('stale')
+
+  const beginning = await step('remember', () => remember(context, earlier))
+  const record = await power.readShutdown(job.cluster)
+  if (record?.shown.job !== job.id) throw new EndedEarly('stale')
+  if (isResumed) await requireSameBoot(context, beginning.nodes)
+
+  const shutdown = new ShutdownJob(context, record)
+  shutdown.noteUps(reading)
+  return { shutdown, beginning }
+}
+
+async function remember(context: ShutdownContext, earlier: ShutdownRecord | undefined): Promise<Beginning> {
+  const { proxmox, payload, job } = context
+  const beganAtMs = Date.now()
+
+  const status = await proxmox.clusterStatus()
+  if (status.cluster?.quorate === false && payload.orderedBy === 'person') {
+    throw new Refused('no-quorum', { cluster: job.cluster })
+  }
+
+  const online = status.members.filter((member) => member.online).map(({ name }) => name)
+  const readTime = (name: string) => proxmox.nodeTime(name, { timeoutMs }).catch(() => undefined)
+  const [survey, monitors, times] = await Promise.all([
+    surveyGuests(context, online),
+    readMonitorNodes(proxmox, online, { timeoutMs }),
+    Promise.all(online.map(readTime)),
+  ])
+
+  // A fresh reading of the UPS is a reason of its own. An order that has waited through a boot is none.
+  if (payload.orderedBy === 'person') {
+    await requireSameBoot(
+      context,
+      online.map((name) => ({ name, atSeconds: job.ordered.at })),
+    )
+  }
+
+  // Redis may have lost the steps of this job, and kept its record.
+  if (earlier?.shown.job === job.id && earlier.phase !== 'stopping') throw new EndedEarly('stale')
+
+  const nodes = online.map((name) => ({ name, isCephMonitor: monitors.includes(name) }))
+  await new ShutdownJob(context, await openRecord(context, earlier, { nodes, survey })).save()
+  return {
+    beganAtMs,
+    nodes: online.map((name, index) => ({ name, atSeconds: times[index] ?? survey.atSeconds })),
+    runningVmids: survey.running.map(({ vmid }) => vmid),
+  }
+}
+
+/** @throws EndedEarly if a node has booted since it was seen */
+async function requireSameBoot(context: ShutdownContext, nodes: readonly SeenNode[]): Promise<void> {
+  const answers = await Promise.all(nodes.map((node) => probeNode(context, node)))
+  if (answers.includes('booted')) throw new EndedEarly('stale')
+}
+
+async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: HaRoute): Promise<StoppedGuests> {
+  const { context, record } = shutdown
+  const place = context.power.findOwnPlace(context.job.cluster)
+  const nodeNames = beginning.nodes.map(({ name }) => name)
+  const result: StoppedGuests = { leftVmids: [], waitedForPersonMs: 0, warnings: [] }
+
+  for (let pass = 1; ; pass++) {
+    const survey = await surveyGuests(context, nodeNames)
+    addLateGuests(record, survey, beginning.runningVmids)
+    await shutdown.save()
+
+    const running = survey.running.filter(({ vmid }) => place.kind !== 'guest' || vmid !== place.vmid)
+    const givenUp = new Set(result.leftVmids)
+    const due = running.filter((guest) => !givenUp.has(guest.vmid) && canBeAsked(guest, route))
+    if (due.length === 0 || pass > passesAllowed) {
+      if (running.length > 0)
+        result.warnings.push(context.say('leftToNodes', { guests: listNames(running, context.words) }))
+      return { ...result, leftVmids: running.map(({ vmid }) => vmid) }
+    }
+
+    await shutdown.requireReason()
+    const stopPass = () => new GuestStopper(shutdown, due, { route, pass }).run()
+    const { leftVmids, waitedForPersonMs, warnings } = await context.step('guests', stopPass, pass + 1)
+    result.leftVmids = [...result.leftVmids, ...leftVmids]
+    result.waitedForPersonMs += waitedForPersonMs
+    result.warnings.push(...warnings)
+  }
+}
+
+/** An armed HA would answer the request by changing the state of a `disabled` resource, and drops it for one in `error`. */
+function canBeAsked({ haRequest, isHaManaged, isInHaError }: RunningGuest, route: HaRoute): boolean {
+  if (route === 'direct' || haRequest === undefined || haRequest === 'ignored') return true
+  if (route === 'with-node' || isInHaError) return false
+  return isHaManaged || haRequest === 'stopped'
+}

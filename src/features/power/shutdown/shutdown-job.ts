@@ -1,0 +1,91 @@
+import { z } from 'zod'
+import { Refused, Unavailable } from '../../../core/errors.ts'
+import type { RunContext } from '../../../core/worker.ts'
+import { OutcomeUnknown, PveError } from '../../../proxmox/errors.ts'
+import type { UpsReading, UpsStatus } from '../power.ts'
+import type { ShutdownRecord } from '../shutdown-record.ts'
+import type { shutdownTexts } from './texts.ts'
+
+export const ShutdownOrder = z.object({ orderedBy: z.enum(['person', 'ups']) })
+
+export type ShutdownContext = RunContext<z.output<typeof ShutdownOrder>, typeof shutdownTexts.en>
+
+/** The shutdown must not go on, although nothing has failed. */
+export class EndedEarly extends Error {
+  override readonly name = 'EndedEarly'
+  readonly reason: 'mains-back' | 'battery-unconfirmed' | 'stale'
+
+  constructor(reason: EndedEarly['reason']) {
+    super(reason)
+    this.reason = reason
+  }
+}
+
+/** Whether Proxmox has refused or not answered. A cancel, the loss of the job and a bug are something else. */
+export const isFailedCall = (error: unknown): error is Error =>
+  [Refused, Unavailable, PveError, OutcomeUnknown].some((kind) => error instanceof kind)
+
+/** After a longer interruption, people may have put the cluster back to work. */
+const staleAfterMs = 15 * 60_000
+const heartbeatMs = 60_000
+/** A UPS that does not answer takes seconds to fail, so it is asked less often. */
+const upsValidForMs = { read: 1000, unknown: 30_000, 'not-configured': Number.POSITIVE_INFINITY }
+
+/** What the steps of one shutdown share: its record, and what the UPS has said last. */
+export class ShutdownJob {
+  readonly context: ShutdownContext
+  readonly record: ShutdownRecord
+  #ups: UpsStatus | undefined
+  #upsValidUntilMs = 0
+
+  constructor(context: ShutdownContext, record: ShutdownRecord) {
+    this.context = context
+    this.record = record
+  }
+
+  /** The status of the UPS while it is on battery. One that falls silent is taken to be as it was last seen. */
+  get battery(): UpsStatus | undefined {
+    return this.#ups?.source === 'battery' ? this.#ups : undefined
+  }
+
+  /** The UPS has ordered this shutdown, and is not on battery any more. */
+  get hasLostItsReason(): boolean {
+    return this.context.payload.orderedBy === 'ups' && this.battery === undefined
+  }
+
+  get isStale(): boolean {
+    return this.#silenceMs > staleAfterMs
+  }
+
+  get #silenceMs(): number {
+    return Date.now() - (this.record.updatedAtMs ?? this.record.beganAtMs)
+  }
+
+  async save(): Promise<void> {
+    const { signal, power, job } = this.context
+    signal.throwIfAborted()
+    this.record.updatedAtMs = Date.now()
+    await power.saveShutdown(job.cluster, this.record)
+  }
+
+  noteUps(reading: UpsReading): void {
+    if (reading.state === 'read') this.#ups = reading
+    this.#upsValidUntilMs = Date.now() + upsValidForMs[reading.state]
+  }
+
+  /** For each round of a wait. @throws EndedEarly if this process has stood still for too long */
+  async refresh(): Promise<void> {
+    if (this.isStale) throw new EndedEarly('stale')
+    if (this.#silenceMs > heartbeatMs) await this.save()
+
+    const { power, job } = this.context
+    if (Date.now() >= this.#upsValidUntilMs) this.noteUps(await power.readUps(job.cluster))
+  }
+
+  /** Before each step that changes something. @throws EndedEarly */
+  async requireReason(): Promise<void> {
+    if (this.context.payload.orderedBy === 'ups') this.#upsValidUntilMs = 0
+    await this.refresh()
+    if (this.hasLostItsReason) throw new EndedEarly('mains-back')
+  }
+}

@@ -1,0 +1,257 @@
+/** Stops guests in the reverse of their start order, across all nodes. */
+import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
+import { listNames } from '../../../cluster/guests/selection.ts'
+import { Refused } from '../../../core/errors.ts'
+import { requestEach } from '../../../core/parallel.ts'
+import type { RecordedGuest } from '../shutdown-record.ts'
+import { defaultDownSeconds, findForceAfterSeconds, findGraceSeconds, hasTimeForOrder } from './battery.ts'
+import { ForceQuestion } from './force-question.ts'
+import {
+  abortBackups,
+  type GuestStop,
+  requestForce,
+  requestShutdown,
+  requestsAllowed,
+  wasStoppedByForce,
+} from './guest-stop.ts'
+import { lookAtGuests, type RunningGuest } from './read-guests.ts'
+import type { HaRoute } from './release-ha.ts'
+import { EndedEarly, type ShutdownJob } from './shutdown-job.ts'
+
+export interface StoppedGuests {
+  /** The guests that were not seen to stop, and go down with their node. */
+  leftVmids: number[]
+  waitedForPersonMs: number
+  warnings: string[]
+}
+
+const poll = { everyMs: 400, withinMs: 24 * 3600_000 }
+/** HA may be disarmed meanwhile, so the job does not wait for an answer for ever. */
+const answerWithinMs = 2 * 3600_000
+/** The manager of HA and its service on the node each take a request in their next round, and then have to force the guest. */
+const haDelaySeconds = 40
+const forceTakesSeconds = 20
+
+/** The rounds of the step `guests` are the passes, then the backups of each node, then ten for each VMID. */
+const firstBackupRound = 100
+const roundsPerGuest = 10
+
+/** One pass over the guests that run. Each poll reads them, decides whose turn it is, and sends what is due. */
+export class GuestStopper {
+  readonly #shutdown: ShutdownJob
+  readonly #recordedByVmid: Map<number, RecordedGuest>
+  readonly #question: ForceQuestion
+  readonly #forceAfterSeconds: number
+  readonly #abortedNodes = new Set<string>()
+  readonly #leftVmids: number[] = []
+  readonly #warnings = new Set<string>()
+  /** The groups whose turn has not come, the next one last. */
+  readonly #waitingGroups: GuestStop[][]
+  /** The guests whose turn has come, and that are not off yet. */
+  #stopping: GuestStop[] = []
+  #offCount = 0
+  readonly #guestCount: number
+
+  constructor(
+    shutdown: ShutdownJob,
+    guests: readonly RunningGuest[],
+    { route, pass }: { route: HaRoute; pass: number },
+  ) {
+    const { power, job } = shutdown.context
+    this.#shutdown = shutdown
+    this.#recordedByVmid = new Map(shutdown.record.guests.map((guest) => [guest.vmid, guest]))
+    this.#question = new ForceQuestion(shutdown.context)
+    this.#forceAfterSeconds = findForceAfterSeconds(power, job.cluster)
+    this.#guestCount = guests.length
+
+    const toStop = (guest: RunningGuest): GuestStop => ({
+      guest,
+      round: guest.vmid * roundsPerGuest + 2 * pass,
+      isThroughHa: route === 'through-ha' && guest.haRequest !== undefined && guest.haRequest !== 'ignored',
+      sighting: { state: 'running' },
+      failedRequestCount: 0,
+    })
+    this.#waitingGroups = groupByStartOrder(guests).map((group) => group.map(toStop))
+  }
+
+  /** @throws Refused `guests-still-run` if nobody has answered, and EndedEarly */
+  async run(): Promise<StoppedGuests> {
+    await this.#shutdown.context.until(() => this.#poll(), poll)
+    await this.#question.close()
+    if (this.#waitingGroups.length > 0) throw new EndedEarly('mains-back')
+
+    return { leftVmids: this.#leftVmids, waitedForPersonMs: this.#question.openMs, warnings: [...this.#warnings] }
+  }
+
+  async #poll(): Promise<'done' | undefined> {
+    const shutdown = this.#shutdown
+    const { proxmox, shows, say } = shutdown.context
+    await shutdown.refresh()
+    const nowSeconds = await proxmox.nodeTime('localhost')
+
+    await this.#look(this.#stopping, nowSeconds)
+    await this.#beginGroups(nowSeconds)
+    await this.#requestShutdowns(nowSeconds)
+    await this.#handleLateGuests(nowSeconds)
+
+    const value = say('guestsOff', { off: this.#offCount, count: this.#guestCount })
+    await shows([{ name: say('guests'), value }])
+
+    const hasMoreGroups = this.#waitingGroups.length > 0 && !shutdown.hasLostItsReason
+    return this.#stopping.length > 0 || hasMoreGroups ? undefined : 'done'
+  }
+
+  /** Reads these guests, and drops those that are off. */
+  async #look(stops: readonly GuestStop[], nowSeconds: number): Promise<void> {
+    const guests = stops.map(({ guest }) => guest)
+    const sightings = await lookAtGuests(this.#shutdown.context.proxmox, guests)
+    for (const stop of stops) stop.sighting = sightings.get(stop.guest.vmid)!
+    await this.#followMigrations(stops.filter(({ sighting }) => sighting.state === 'gone'))
+
+    const off = new Set(stops.filter(({ sighting }) => sighting.state === 'stopped'))
+    this.#stopping = this.#stopping.filter((stop) => !off.has(stop))
+    this.#offCount += off.size
+
+    const slow = [...off].filter((stop) => stop.forcedAtSeconds === undefined && this.#mayBeForced(stop, nowSeconds))
+    await requestEach(slow, async (stop) => {
+      if (await wasStoppedByForce(this.#shutdown.context, stop)) await this.#noteForced([stop])
+    })
+  }
+
+  #mayBeForced({ request, failedRequestCount }: GuestStop, nowSeconds: number): boolean {
+    return request ? nowSeconds - request.atSeconds >= request.timeoutSeconds : failedRequestCount > 0
+  }
+
+  async #followMigrations(missing: readonly GuestStop[]): Promise<void> {
+    if (missing.length === 0) return
+
+    const { guests } = await this.#shutdown.context.proxmox.resources()
+    const nodesByVmid = new Map(guests.map(({ vmid, node }) => [vmid, node]))
+    for (const stop of missing) {
+      const node = nodesByVmid.get(stop.guest.vmid)
+      if (node === undefined) stop.sighting = { state: 'stopped' }
+      else stop.guest.node = node
+
+      const recorded = this.#recordedByVmid.get(stop.guest.vmid)
+      if (recorded) recorded.node = stop.guest.node
+    }
+  }
+
+  async #beginGroups(nowSeconds: number): Promise<void> {
+    const { battery, hasLostItsReason, context } = this.#shutdown
+    const isHurried = battery !== undefined && !hasTimeForOrder(battery, this.#forceAfterSeconds)
+    if (hasLostItsReason || (this.#stopping.length > 0 && !isHurried)) return
+
+    const groups = this.#waitingGroups.splice(isHurried ? 0 : -1)
+    const breaksOrder = groups.length > 1 || (groups.length > 0 && this.#stopping.length > 0)
+    if (breaksOrder) this.#warnings.add(context.say('hurried'))
+
+    const stops = groups.flat()
+    for (const stop of stops) stop.turnAtSeconds = nowSeconds
+    this.#stopping = [...this.#stopping, ...stops]
+    await this.#look(stops, nowSeconds)
+  }
+
+  async #requestShutdowns(nowSeconds: number): Promise<void> {
+    const shutdown = this.#shutdown
+    if (shutdown.hasLostItsReason) return
+    if (shutdown.battery) await this.#abortBackups()
+
+    const due = this.#stopping.filter(
+      (stop) => !stop.request && stop.failedRequestCount < requestsAllowed && takesRequests(stop),
+    )
+    if (due.length === 0) return
+
+    for (const { guest, isThroughHa } of due) {
+      const recorded = this.#recordedByVmid.get(guest.vmid)
+      if (recorded) recorded.stoppedAtSeconds ??= nowSeconds
+      if (isThroughHa) shutdown.record.haChange = 'guests-stopped'
+    }
+    await shutdown.save()
+    await requestEach(due, (stop) => requestShutdown(shutdown.context, stop, this.#findTimeoutSeconds(stop)))
+  }
+
+  async #abortBackups(): Promise<void> {
+    const { context, record } = this.#shutdown
+    for (const { guest, sighting } of this.#stopping) {
+      if (sighting.lock !== 'backup' || this.#abortedNodes.has(guest.node)) continue
+
+      this.#abortedNodes.add(guest.node)
+      this.#warnings.add(context.say('backupAborted', { node: guest.node }))
+      await abortBackups(
+        context,
+        guest.node,
+        firstBackupRound + record.nodes.findIndex(({ name }) => name === guest.node),
+      )
+    }
+  }
+
+  #findTimeoutSeconds({ guest }: GuestStop): number {
+    const { battery } = this.#shutdown
+    if (battery) return findGraceSeconds(battery, this.#forceAfterSeconds)
+    // With a timeout of 0, HA would stop the guest without asking it.
+    return guest.startup.downSeconds || defaultDownSeconds
+  }
+
+  #isLate(stop: GuestStop, nowSeconds: number): boolean {
+    const { request, turnAtSeconds = nowSeconds, isThroughHa } = stop
+    const { battery } = this.#shutdown
+    if (!battery && stop.failedRequestCount >= requestsAllowed) return true
+
+    const timeoutSeconds = battery || !request ? this.#findTimeoutSeconds(stop) : request.timeoutSeconds
+    const waitedSeconds = nowSeconds - (request?.atSeconds ?? turnAtSeconds)
+    return waitedSeconds >= timeoutSeconds + (isThroughHa ? haDelaySeconds : 0)
+  }
+
+  async #handleLateGuests(nowSeconds: number): Promise<void> {
+    const { battery, hasLostItsReason, context } = this.#shutdown
+    const late = this.#stopping.filter((stop) => this.#isLate(stop, nowSeconds))
+
+    // A guest that is still shutting down is waited for, since a start that follows would take it for running.
+    if (hasLostItsReason) return this.#giveUp([...late, ...this.#stopping.filter(({ request }) => !request)])
+
+    if (battery) {
+      await this.#question.close()
+      return this.#force(late, nowSeconds)
+    }
+
+    await this.#question.ask(late)
+    if (this.#question.openMs < answerWithinMs) return
+    const names = listNames(
+      late.map(({ guest }) => guest),
+      context.words,
+    )
+    throw new Refused('guests-still-run', { guests: names })
+  }
+
+  async #force(late: readonly GuestStop[], nowSeconds: number): Promise<void> {
+    const hasResisted = ({ forcedAtSeconds = nowSeconds }: GuestStop) =>
+      nowSeconds - forcedAtSeconds > forceTakesSeconds
+    this.#giveUp(late.filter((stop) => !takesRequests(stop) || hasResisted(stop)))
+
+    const due = late.filter((stop) => stop.forcedAtSeconds === undefined && takesRequests(stop))
+    if (due.length === 0) return
+
+    await this.#noteForced(due)
+    await requestEach(due, (stop) => requestForce(this.#shutdown.context, stop))
+    const sentAtSeconds = await this.#shutdown.context.proxmox.nodeTime('localhost').catch(() => nowSeconds)
+    for (const stop of due) stop.forcedAtSeconds = sentAtSeconds
+  }
+
+  async #noteForced(stops: readonly GuestStop[]): Promise<void> {
+    for (const { guest } of stops) {
+      const recorded = this.#recordedByVmid.get(guest.vmid)
+      if (recorded) recorded.wasForced = true
+    }
+    await this.#shutdown.save()
+  }
+
+  #giveUp(stops: readonly GuestStop[]): void {
+    const left = new Set(stops)
+    for (const { guest } of left) this.#leftVmids.push(guest.vmid)
+    this.#stopping = this.#stopping.filter((stop) => !left.has(stop))
+  }
+}
+
+/** Proxmox refuses to stop a guest while it is locked, such as by a backup or a migration. */
+const takesRequests = ({ sighting }: GuestStop): boolean => sighting.state === 'running' && sighting.lock === undefined
