@@ -5,7 +5,7 @@
 import type { z } from 'zod'
 import type { ExpectationLimit, ExpectedChange } from './expected.ts'
 import type { Bilingual, Language, Same, Values } from './language.ts'
-import type { Action, Field, Message, MessageError, Progress } from './message.ts'
+import type { Action, Field, Message, MessageError, Progress, Target } from './message.ts'
 import type { Need } from './needs.ts'
 import type { Within } from './orders/rights.ts'
 import type { ProxmoxAccessPort, ProxmoxPort, ProxmoxRootPort, ProxmoxWriterPort, Words } from './ports.ts'
@@ -60,6 +60,9 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
     requester: Identity
     language: Language
     tz: string
+    /** The key of its card, and where that is shown. */
+    card: string
+    target: Target
     attempt: number
     /** The node whose clock dates the order, and its time then, in seconds. */
     ordered: { node: string; at: number }

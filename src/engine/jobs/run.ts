@@ -240,10 +240,10 @@ export class Run {
   }
 
   #job(attempt: number): RunContext<unknown, WorkerWords>['job'] {
-    const { id, cluster, requester, language, tz, node, since, run = 0 } = this.record
+    const { id, cluster, requester, language, tz, card, target, node, since, run = 0 } = this.record
     // What an earlier job of the same order has made may belong to this one.
     const mayHaveActed = this.hasBegun || run > 0 || this.#options.stored.lossAt !== undefined
-    return { id, cluster, requester, language, tz, attempt, ordered: { node, at: since }, mayHaveActed }
+    return { id, cluster, requester, language, tz, card, target, attempt, ordered: { node, at: since }, mayHaveActed }
   }
 
   #say = (key: string, values?: Values): string => fill(this.#words.words?.[key] ?? `{${key}}`, values)

@@ -56,6 +56,8 @@ export interface ShutdownRecord {
   phase: ShutdownPhase
   orderedBy: OrderedBy
   beganAtMs: number
+  /** When a shutdown job has last shown that it runs. */
+  updatedAtMs?: number
   /** When the guests were read, on the clock of Proxmox. It tells each from a later guest with the same VMID. */
   seenAtSeconds: number
   /** The newest shutdown job and its card. */
