@@ -50,20 +50,13 @@ const managers = {
   brew: { install: 'install -q', asRoot: false },
 }
 
-const nutFolders = ['/lib/nut', '/usr/lib/nut', '/usr/libexec/nut']
+export const nutFolders = ['/lib/nut', '/usr/lib/nut', '/usr/libexec/nut']
 const alsoLookIn = ['/usr/bin', '/usr/sbin', '/usr/local/bin', '/opt/homebrew/bin', '/opt/homebrew/sbin', ...nutFolders]
 
 /** The path of the first of these programs that is installed. */
 export function findProgram(names, path = process.env.PATH ?? '') {
   const folders = [...path.split(delimiter).filter(Boolean), ...alsoLookIn]
   return names.flatMap((name) => folders.map((folder) => join(folder, name))).find(isExecutable)
-}
-
-/** NUT's own folders come first, because the upsd on Debian's PATH is a script that obeys the settings of the machine. */
-export function findNutProgram(name) {
-  const program = findProgram([name], [...nutFolders, process.env.PATH ?? ''].join(delimiter))
-  if (!program) throw new Fault(`This machine lacks ${programs.nut.otherwise}: "npm run test:long" installs them.`)
-  return program
 }
 
 function isExecutable(path) {
