@@ -82,9 +82,9 @@ function listPending(event: ClusterEvent, expectation: Expectation): PendingProb
   if (!isProblem(event)) return []
   if (!findCourse(expectation)) return [{ job, event }]
 
-  // No event ends the trouble that a guest had with stopping. Whether it runs again is checked after the start.
-  const isAboutStopping = /^(guest|task)\./.test(event.kind)
-  return isAboutStopping ? [] : [{ job, event, isOfWholeCluster: true }]
+  // No event ends the trouble that a guest had on the way. Whether it runs again is checked after the start.
+  const isAboutGuest = /^(guest|task)\./.test(event.kind)
+  return isAboutGuest ? [] : [{ job, event, isOfWholeCluster: true }]
 }
 
 /** Proxmox repeats a replication that has failed after at most 30 minutes, and the watcher reads its result minutes later. */

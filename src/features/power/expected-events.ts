@@ -1,6 +1,6 @@
 /**
  * What `cluster shutdown` and `cluster start` cause on purpose, so that it opens no incident. Each call may be repeated, so it
- * needs no step. A guest that fails to start and a backup that fails are never expected.
+ * needs no step. A guest that HA gives up and a backup that fails are never expected.
  */
 import type { EventKind } from '../../core/cluster-events.ts'
 import { clusterKinds, type ExpectationLimit, type ExpectedChange, nodeKinds } from '../../core/expected.ts'
@@ -12,20 +12,25 @@ interface ExpectingJob {
 /** This limits only a job that never ends. A start may wait for hours until somebody presses the power buttons. */
 const limit: ExpectationLimit = { forMs: 24 * 3600_000 }
 
-/** HA is disarmed or stops its guests, and Ceph warns of its flags. */
-const preparationKinds: readonly EventKind[] = [
+/**
+ * HA is disarmed or stops its guests, and Ceph warns of its flags. HA's shutdown of a guest may time out, and a node that boots
+ * may try to start a guest before Ceph serves. Whether each guest runs in the end is checked after the start.
+ */
+const commonKinds: readonly EventKind[] = [
   'ha.disarmed',
   'ha.armed',
   'master.changed',
   'guest.frozen',
   'guest.stuck',
   'guest.restarted',
+  'task.failed',
+  'task.done',
   'ceph.unhealthy',
   'ceph.check-cleared',
 ]
 
-/** Somebody may switch off from inside a guest that ignores its shutdown, and HA's own shutdown of a guest may time out. */
-const stoppingKinds: readonly EventKind[] = ['guest.died', 'guest.off', 'task.failed', 'task.done']
+/** Somebody may switch off from inside a guest that ignores its shutdown. */
+const stoppingKinds: readonly EventKind[] = ['guest.died', 'guest.off']
 
 const outageKinds: readonly EventKind[] = [
   ...nodeKinds,
@@ -50,15 +55,15 @@ const outageKinds: readonly EventKind[] = [
 
 /** Before the first change of a shutdown. A node that fails while the guests stop is still an incident. */
 export function expectGuestsToStop(job: ExpectingJob): Promise<void> {
-  return job.expectChanges([{ kinds: [...preparationKinds, ...stoppingKinds], wholeCluster: 'stays-down' }], limit)
+  return job.expectChanges([{ kinds: [...commonKinds, ...stoppingKinds], wholeCluster: 'stays-down' }], limit)
 }
 
 /** Before the first node gets its command, and when a start ends early on purpose, as on battery. */
 export function expectClusterToStayOff(job: ExpectingJob): Promise<void> {
-  return job.expectChanges([{ kinds: [...preparationKinds, ...outageKinds], wholeCluster: 'stays-down' }], limit)
+  return job.expectChanges([{ kinds: [...commonKinds, ...outageKinds], wholeCluster: 'stays-down' }], limit)
 }
 
 /** Before the first change of a start. What is still wrong a minute after its end becomes an incident. */
 export function expectClusterToStart(job: ExpectingJob): Promise<void> {
-  return job.expectChanges([{ kinds: [...preparationKinds, ...outageKinds], wholeCluster: 'comes-up' }], limit)
+  return job.expectChanges([{ kinds: [...commonKinds, ...outageKinds], wholeCluster: 'comes-up' }], limit)
 }
