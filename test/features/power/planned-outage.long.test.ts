@@ -1,0 +1,62 @@
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { splitMoments } from '../../../src/core/time.ts'
+import { cutPower } from '../../../src/simulator/power.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { makeShutdownRecord } from './shutdown-records.ts'
+
+const atMs = Date.parse('2026-03-02T03:12:00Z')
+
+let harness: CommandHarness
+beforeEach(async () => {
+  harness = await CommandHarness.open()
+})
+afterEach(() => harness.close())
+
+function switchOff(): void {
+  const { cluster } = harness.sim
+  for (const node of cluster.nodes) cutPower(cluster, node)
+}
+
+const toPlainText = (text = ''): string =>
+  splitMoments(text)
+    .map((part) => (typeof part === 'string' ? part : part.text))
+    .join('')
+
+test('a cluster that was shut down says since when and why, and offers its start to those who may order it', async () => {
+  await harness.power.saveShutdown('main', makeShutdownRecord(atMs))
+  switchOff()
+
+  const { error, actions } = await harness.say('vm list', 'admin')
+  expect(error?.code).toBe('proxmox-unreachable')
+  expect(toPlainText(error?.says)).toBe(
+    'Cluster main does not answer because it was shut down on request, on 2 Mar, 03:12 UTC.',
+  )
+  expect(actions).toMatchObject([{ label: 'Start the cluster', line: 'cluster start' }])
+
+  const spanish = await harness.say('estado', 'viewer', 'es')
+  expect(spanish.error?.says).toContain('alguien pidió apagarlo')
+  expect(spanish.actions).toBeUndefined()
+})
+
+test.for([
+  ['was started', { phase: 'started' }],
+  ['came back by hand', { backByHandAtMs: atMs + 3600_000 }],
+  ['never told its nodes to stop', { phase: 'stopping', nodes: [] }],
+] as const)('a cluster that %s has failed if it does not answer', async ([, changes]) => {
+  await harness.power.saveShutdown('main', makeShutdownRecord(atMs, changes as object))
+  switchOff()
+
+  const { error } = await harness.say('status')
+  expect(error).toMatchObject({ code: 'proxmox-unreachable', hint: 'doctor' })
+})
+
+test('status names a start that is still owed', async () => {
+  await harness.power.saveShutdown('main', makeShutdownRecord(atMs))
+  const { title, state, fields } = await harness.say('status')
+
+  expect(title).toBe('Cluster main: 3 nodes online, not fully started after its shutdown')
+  expect(state).toBe('warning')
+  expect(toPlainText(fields?.find(({ name }) => name === 'Shutdown')?.value)).toBe(
+    'The shutdown of 2 Mar, 03:12 UTC is not undone yet: `cluster start`',
+  )
+})

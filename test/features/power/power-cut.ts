@@ -1,0 +1,151 @@
+/** The story of a power cut, which a test, the proof and the bench share: its site, its configuration, and what must hold. */
+import { isDeepStrictEqual } from 'node:util'
+import { groupByStartOrder, parseStartup } from '../../../src/cluster/guests/config/startup.ts'
+import { parseRedisUrl } from '../../../src/config.ts'
+import type { Language } from '../../../src/core/language.ts'
+import type { Message } from '../../../src/core/message.ts'
+import { connect, type Redis } from '../../../src/engine/store/redis.ts'
+import { IncidentStore } from '../../../src/features/incidents/incident-store.ts'
+import { ShutdownStore } from '../../../src/features/power/shutdown-store.ts'
+import { UpsStore } from '../../../src/features/power/ups/ups-store.ts'
+import type { GuestChange } from '../../../src/simulator/model/guests.ts'
+import { type RunningUps, startUps } from '../../../src/simulator/ups/nut-server.ts'
+import { type Chat, type TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { type SiteState, TwelveGuests } from './twelve-guests.ts'
+
+/** The battery lasts for most of a day, so that it does not run out on a slow machine or under a fast clock. */
+const rule = { runtimeLeft: '24h', countdown: '1s', forceAfter: '1h', stableFor: '1s' }
+const shortRuntimeSeconds = 80_000
+const fullRuntimeSeconds = 200_000
+
+export class PowerCut {
+  readonly site: TwelveGuests
+  readonly before: SiteState
+  /** The nodes that have gone off, once for each time. */
+  readonly stoppedNodes: string[] = []
+  readonly #installation: TestInstallation
+  readonly #ups: RunningUps
+  readonly #redis: Redis
+  readonly #prefix: string
+
+  /** Gives the simulator twelve guests, Ceph with a flag that a person has set, and a UPS. */
+  static async prepare(installation: TestInstallation, prefix: string): Promise<PowerCut> {
+    const { cluster } = installation.sim
+    installation.isLab = true
+    const site = await TwelveGuests.addTo(cluster, { cephFlag: 'noscrub' })
+    return new PowerCut(installation, prefix, site, await startUps(cluster, { fullRuntimeSeconds }))
+  }
+
+  private constructor(installation: TestInstallation, prefix: string, site: TwelveGuests, ups: RunningUps) {
+    this.#installation = installation
+    this.#prefix = prefix
+    this.#ups = ups
+    this.#redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
+    this.site = site
+    this.before = site.describe()
+
+    installation.sim.cluster.listeners.add(({ kind, node }) => {
+      if (kind === 'power' && node.power === 'off') this.stoppedNodes.push(node.name)
+    })
+  }
+
+  /** The parts of quorum.yaml: the rule, the channel `general`, and ana, who is on call. */
+  buildSettings({ language = 'en', poll = '2s' }: { language?: Language; poll?: string } = {}): object {
+    const { sim, folder } = this.#installation
+    const tokens = { read: sim.readToken, act: sim.token }
+    const ups = { address: `127.0.0.1:${this.#ups.address.port}`, shutdown: rule }
+    return {
+      clusters: [{ name: 'main', endpoints: sim.endpoints, tokens, tls: { ca: `${folder}/ca.pem` }, poll, ups }],
+      channels: [{ cluster: 'main', post: ['web:general'], language }],
+      people: [{ name: 'ana', ids: ['web:ana'], language }],
+      roles: [{ role: 'admin', who: ['ana'] }],
+      oncall: { rotation: { everyone: ['ana'], handoff: 'mon 09:00' } },
+    }
+  }
+
+  cutMains = () => this.#ups.change({ mains: 'off', runtimeSeconds: shortRuntimeSeconds })
+  restoreMains = () => this.#ups.change({ mains: 'on', runtimeSeconds: fullRuntimeSeconds })
+
+  isClusterOff = (): boolean => this.#installation.sim.cluster.nodes.every(({ power }) => power === 'off')
+  readRecord = () => new ShutdownStore(this.#redis, this.#prefix, this.#installation.seal).readNewest('main')
+  readUpsState = () => new UpsStore(this.#redis, this.#prefix, this.#installation.seal).read('main')
+
+  /** The card of the start, once its job has ended. */
+  async findLastCard(bot: Chat): Promise<Message | undefined> {
+    const shutdownJob = (await this.readRecord())?.shown.job
+    const cards = (await bot.messages()).filter(({ threadId }) => threadId === undefined).map(({ message }) => message)
+    const start = cards.find(({ job }) => job !== undefined && shutdownJob !== undefined && job !== shutdownJob)
+    return start && ['ok', 'warning', 'failed'].includes(start.state) ? start : undefined
+  }
+
+  /** What did not hold in the story that has ended with this card. */
+  async listFaults(bot: Chat, lastCard: Message): Promise<string[]> {
+    const { site, before } = this
+    const faults = [
+      ...site.listKilled().map((name) => `${name} was killed`),
+      ...site.resetNodes.map((node) => `${node} was fenced`),
+      ...this.#listOrderFaults(),
+      ...this.#listCardFaults(lastCard),
+      ...(await this.#listIncidents()),
+    ]
+
+    const after = site.describe()
+    if (!isDeepStrictEqual(after, before)) faults.push(`was ${JSON.stringify(before)}, is ${JSON.stringify(after)}`)
+
+    const pages = await until(async () => {
+      const messages = await bot.messages('ana')
+      return messages.length > 0 && messages
+    }, 'the page to the person on call')
+    if (pages.length > 1) faults.push(`the person on call got ${pages.length} messages`)
+    return faults
+  }
+
+  /** An expected problem that is not over would become an incident a minute later, so it is awaited. */
+  async #listIncidents(): Promise<string[]> {
+    const store = new IncidentStore(this.#redis, this.#prefix, this.#installation.seal)
+    const isNothingPending = async () => (await store.readPosition('main')).pending.length === 0
+    await until(isNothingPending, 'the end of all expected problems', 90_000)
+
+    const { incidents } = await store.changed(0, 100)
+    return incidents.map(({ subject, kind }) => `the channel was told of ${kind} (${subject})`)
+  }
+
+  #listCardFaults(card: Message): string[] {
+    if (card.state !== 'ok') return [`the start ended as ${JSON.stringify(card)}`]
+
+    const stopped = new Set(this.site.listNames('shut-down'))
+    const wereDown = Object.keys(this.before.running).filter((name) => stopped.has(name))
+    const rows = (card.table?.rows ?? []).map((row) => JSON.stringify(row))
+    const hasDowntime = (name: string) => rows.some((row) => row.includes(name) && /\d (s|min|h)\b/.test(row))
+    return wereDown.filter((name) => !hasDowntime(name)).map((name) => `the last card lacks the downtime of ${name}`)
+  }
+
+  /** Proxmox starts the guests with `onboot` by itself when their node boots, so Quorum cannot keep their order. */
+  #listOrderFaults(): string[] {
+    const configs = [...this.#installation.sim.cluster.nodes[0]!.config.guests.values()]
+    const guests = configs
+      .map(({ keys }) => ({
+        name: String(keys.name ?? keys.hostname),
+        startup: parseStartup(keys.startup?.toString()),
+        isOnboot: Number(keys.onboot) === 1,
+      }))
+      .filter(({ name }) => name in this.before.running)
+
+    const listNames = (groups: { name: string }[][]) => groups.map((group) => group.map(({ name }) => name))
+    const stopOrder = listNames(groupByStartOrder(guests)).toReversed()
+    const startOrder = listNames(groupByStartOrder(guests.filter(({ isOnboot }) => !isOnboot)))
+    return [...this.#listDisorder('shut-down', stopOrder), ...this.#listDisorder('started', startOrder)]
+  }
+
+  #listDisorder(change: GuestChange, groups: readonly string[][]): string[] {
+    const names = this.site.listNames(change).filter((name) => groups.flat().includes(name))
+    const places = names.map((name) => groups.findIndex((group) => group.includes(name)))
+    const isInOrder = places.every((place, i) => place >= (places[i - 1] ?? 0))
+    return isInOrder ? [] : [`${change} out of order: ${names.join(', ')}`]
+  }
+
+  async close(): Promise<void> {
+    this.#redis.disconnect()
+    await this.#ups.close()
+  }
+}
