@@ -22,6 +22,7 @@ const parts: Record<string, () => Promise<Part>> = {
   'ceph-watch': () => import('./ceph-watch.ts'),
   health: () => import('./health.ts'),
   'on-call': () => import('./on-call.ts'),
+  'cluster-shutdown': () => import('./cluster-shutdown.ts'),
   'watch-diff': () => import('./watch-diff.ts'),
   'watch-latency': () => import('./watch-latency.ts'),
   'watch-size': () => import('./watch-size.ts'),

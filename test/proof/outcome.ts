@@ -20,11 +20,20 @@ export async function outcomeOf(proof: ProofInstallation, { message }: Listed): 
   const shown = (await proof.messages()).filter(({ message }) => !isPasswordRequest(message))
   return {
     end: `${message.state}: ${comparable(message.title)}${message.error ? ` (${message.error.code})` : ''}`,
-    effects: proof.effects.map(({ call, params }) => withoutRandom(`${call} ${JSON.stringify(params)}`)),
+    effects: listEffects(proof),
     errors: proof.faults.map(String),
     cluster: clusterState(proof.installation.sim.cluster),
     messages: shown.map((one) => `${one.threadId === undefined ? '' : '> '}${comparable(one.message.title)}`),
   }
+}
+
+const listEffects = ({ effects }: ProofInstallation): string[] =>
+  effects.map(({ call, params }) => withoutRandom(`${call} ${JSON.stringify(params)}`))
+
+/** For a story in which no change is needed twice: those that Proxmox has carried out again. */
+export function listRepeatedEffects(proof: ProofInstallation): string[] {
+  const effects = listEffects(proof).filter((call) => !harmlessTwice.some((one) => one.test(call)))
+  return missingFrom([...new Set(effects)], effects)
 }
 
 /** An entered password is not kept, so each process that takes over asks for it again. */

@@ -15,7 +15,7 @@ import { type Chat, type Listed, TestInstallation, until } from '../fixtures/tes
 import { withoutRandom } from './cluster-state.ts'
 import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
 
-const prefix = 'proof'
+export const prefix = 'proof'
 const channel = 'general'
 /** A second of the cluster passes in so many milliseconds, when this machine is idle. */
 const secondMs = 5
@@ -49,7 +49,7 @@ export class ProofInstallation {
   bot!: Chat & { close(): Promise<void> }
   /** Variables for the next worker process, such as the `QUORUM_DATA` of another host. */
   workerEnv: Record<string, string> = {}
-  readonly #settings: object
+  #settings: object = {}
   /** Orders are planned before the first worker starts, and some plans ask a worker for the contents of storages. */
   readonly #volumeLists: { close(): Promise<void> }
   /** A plan would wait seconds for a root worker. Jobs still log in themselves. */
@@ -61,10 +61,9 @@ export class ProofInstallation {
   #isOpen = true
   #isPaused = false
 
-  private constructor(installation: TestInstallation, settings: object) {
+  private constructor(installation: TestInstallation) {
     this.installation = installation
     this.redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
-    this.#settings = settings
     const { endpoints, token, ca } = installation.sim
     const proxmox = createProxmox({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
     const redisAccess = { redis: this.redis, prefix, seal: installation.seal, now: Date.now }
@@ -79,13 +78,14 @@ export class ProofInstallation {
   static async open(
     options: SimOptions = {},
     prepare: (installation: TestInstallation) => Promise<void> = async () => {},
-    settings: object = {},
+    readSettings: () => object = () => ({}),
   ) {
     const installation = await TestInstallation.start({ ...options, speed: 0 })
     installation.isLab = true
-    const proof = new ProofInstallation(installation, { ...settingsOf(installation), ...settings })
+    const proof = new ProofInstallation(installation)
     void proof.#tick()
     await prepare(installation)
+    proof.#settings = { ...settingsOf(installation), ...readSettings() }
     installation.sim.cluster.intercept = (call, carryOut) => proof.#intercept(call, carryOut)
     proof.bot = await installation.bot(prefix, proof.#settings)
     // Orders are planned before the first worker starts, which has root's password.
@@ -112,16 +112,20 @@ export class ProofInstallation {
     return this.around(withoutRandom(`${sent} ${JSON.stringify(call.params)}`), () => this.intercept(call, noted))
   }
 
-  async startWorker(): Promise<void> {
-    const { clock } = this.installation.sim.cluster
+  /** What a worker process of this installation starts with. */
+  async readWorkerParts() {
     const env = { ...(await this.installation.environment(prefix, this.#settings)), ...this.workerEnv }
     const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(env.REDIS_URL!) }
+    const config = loadConfig({ role: 'root-worker', env })
+    return { config, environment, key: Buffer.from(env.QUORUM_KEY!, 'hex'), membership: localMembership(true) }
+  }
+
+  async startWorker(): Promise<void> {
+    const { clock } = this.installation.sim.cluster
+    const parts = await this.readWorkerParts()
     const aheadMs = Date.now() - clock.now() * 1000
     this.#worker = await startWorkerProcess({
-      config: loadConfig({ role: 'root-worker', env }),
-      environment,
-      key: Buffer.from(env.QUORUM_KEY!, 'hex'),
-      membership: localMembership(true),
+      ...parts,
       clock: {
         now: () => clock.now() * 1000 + aheadMs,
         wait: (ms, signal) => clock.sleep(ms / 1000, signal).catch(() => {}),
@@ -154,6 +158,20 @@ export class ProofInstallation {
       if (end) return end
     }
     throw new Error(`${id} does not end: ${JSON.stringify((await this.card(id)).message)}`)
+  }
+
+  /** Keeps a worker process running until `isDone` holds. When it is killed, another one takes over. */
+  async runUntil(what: string, isDone: () => Promise<unknown>): Promise<void> {
+    for (let deaths = 0; deaths < mostDeaths * 4; deaths++) {
+      if (!this.#worker) await this.#takeOver()
+
+      const look = async () => (this.#worker ? Boolean(await isDone()) && 'done' : 'killed')
+      const result = await until(look, what, endsWithinMs).catch(async (error) => {
+        throw new Error(`${error.message}; the channel: ${JSON.stringify(await this.messages()).slice(-4000)}`)
+      })
+      if (result === 'done') return
+    }
+    throw new Error(`${what} does not end`)
   }
 
   /** The next process takes over when the locks of the killed one have expired: after ten seconds of the cluster's time. */

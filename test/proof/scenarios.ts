@@ -5,6 +5,7 @@ import { hostileInput } from './scenarios/hostile-input.ts'
 import { hosts } from './scenarios/hosts.ts'
 import { kill } from './scenarios/kill.ts'
 import { outages } from './scenarios/outages.ts'
+import { powerCut } from './scenarios/power-cut.ts'
 import { proxmoxFaults } from './scenarios/proxmox-faults.ts'
 import { rollback } from './scenarios/rollback.ts'
 import { sentinel } from './scenarios/sentinel.ts'
@@ -13,6 +14,7 @@ import { upgrade } from './scenarios/upgrade.ts'
 /** In the order of the table. */
 export const scenarios: readonly Scenario[] = [
   kill,
+  powerCut,
   rollback,
   sentinel,
   hosts,

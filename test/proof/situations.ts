@@ -43,6 +43,7 @@ export const situations = {
     before: ['ha prefer home pve3:2 pve1:1 guests:ha1', 'node drain pve3'],
   },
   'a node is back': { scenario: 'cluster', hasExamples: true, before: [], recovered: { 'vm:110': 'pve1' } },
+  'shut down': { scenario: 'cluster', hasExamples: true, before: ['cluster shutdown'] },
   'single hosts': { scenario: 'azuay', hasExamples: false, before: [] },
   'a first node': {
     scenario: 'azuay',
@@ -77,7 +78,7 @@ export async function openSituation(name: SituationName, settings: object = {}):
     for (const job of sim.cluster.nodes[0]!.config.replication!.values()) job.stalledAt = sim.cluster.clock.now() - 60
   }
   const linkSettings = servesLinks ? await configureLinks() : {}
-  const proof = await ProofInstallation.open({ scenario }, prepare, { ...linkSettings, ...settings })
+  const proof = await ProofInstallation.open({ scenario }, prepare, () => ({ ...linkSettings, ...settings }))
   if (before.length > 0) await runLines(proof, before)
   if (deadNodes.length > 0) await loseNodes(proof, deadNodes)
   if (recovered) await storeIncident(proof, recovered)

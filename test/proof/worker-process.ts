@@ -3,11 +3,12 @@ import { readEnds } from '../../src/app/audit.ts'
 import { openWriters } from '../../src/app/clusters.ts'
 import { openDrillSchedules, openDrills } from '../../src/app/drills.ts'
 import { explainer } from '../../src/app/explain-error.ts'
-import { openJobService, openRuntime, openSecrets, words } from '../../src/app/runtime.ts'
+import { openJobService, openRuntime, openSecrets, type Runtime, words } from '../../src/app/runtime.ts'
 import { openAccess } from '../../src/app/worker/access.ts'
 import { waitForClosing } from '../../src/app/worker/closing.ts'
 import { openPlanning } from '../../src/app/worker/planning.ts'
 import { openRoot } from '../../src/app/worker/root.ts'
+import { startUpsMonitors } from '../../src/app/worker/ups.ts'
 import { ExpiryStore } from '../../src/cluster/guests/expiry/expiry-store.ts'
 import type { Config, Environment } from '../../src/config.ts'
 import type { Card } from '../../src/core/cards/outbox.ts'
@@ -16,6 +17,8 @@ import { stillAllowed } from '../../src/core/orders/rights.ts'
 import type { Membership } from '../../src/core/roles.ts'
 import { JobRunner } from '../../src/engine/jobs/job-runner.ts'
 import { RedisTaskBoard } from '../../src/engine/jobs/task-board.ts'
+import type { ShutdownRecord } from '../../src/features/power/shutdown-record.ts'
+import type { UpsState } from '../../src/features/power/ups/outage.ts'
 import { OutcomeUnknown, PveError } from '../../src/proxmox/errors.ts'
 import { explainLine } from '../../src/proxmox/explain.ts'
 import { type PollerClock, TaskPoller } from '../../src/proxmox/tasks/task-poller.ts'
@@ -54,6 +57,7 @@ export async function startWorkerProcess(options: {
     view.endedAt === undefined ? setView(id, view) : guarded('end', () => setView(id, view))
   audit.log.append = (entry) => (entry.kind === 'ended' ? guarded('entry', () => append(entry)) : append(entry))
   runtime.outbox.put = (card) => (isLast(card) ? guarded('last card', () => put(card)) : put(card))
+  guardPowerRecords(runtime, guarded)
   const writers = openWriters(runtime)
   const access = openAccess(runtime)
   const desk = openJobService(runtime, writers)
@@ -111,7 +115,12 @@ export async function startWorkerProcess(options: {
   })
   // BullMQ leaves a connection behind if it is closed while it connects, which a real kill cannot do.
   await runner.bull.waitUntilReady()
+  const upsMonitors = startUpsMonitors(runtime, {
+    enqueue: (job) => guarded(`queue ${job.worker}`, () => desk.enqueue(job)),
+    lab: false,
+  })
   const stopReading = () => {
+    void upsMonitors.close()
     void auditedEnds.close()
     for (const poller of pollers) void poller.stop().catch(() => {})
   }
@@ -136,3 +145,32 @@ export async function startWorkerProcess(options: {
 
 const isLast = ({ message: { job, state } }: Card): boolean =>
   job !== undefined && (state === 'ok' || state === 'warning' || state === 'failed')
+
+type Guard = <T>(what: string, store: () => Promise<T>) => Promise<T>
+
+/** Makes a point of each write to the record of a shutdown, and of each decision of the UPS rule. */
+function guardPowerRecords({ queueRedis, prefix }: Runtime, guarded: Guard): void {
+  const evaluate = queueRedis.eval.bind(queueRedis) as (...args: unknown[]) => Promise<unknown>
+
+  queueRedis.eval = (...args: unknown[]) => {
+    // These are the arguments with which `SealedHash` writes.
+    const [, , key, , , , sealed] = args
+    const isPowerRecord = key === `${prefix}:ups` || key === `${prefix}:shutdown:main`
+    if (!isPowerRecord || typeof sealed !== 'string') return evaluate(...args)
+
+    const value = JSON.parse(sealed.slice(sealed.indexOf('.') + 1))
+    const point = key === `${prefix}:ups` ? nameDecision(value) : nameRecord(value)
+    return guarded(point, () => evaluate(...args))
+  }
+}
+
+function nameDecision({ outage }: UpsState): string {
+  const { stage, order, page, notices = {} } = outage ?? {}
+  return `ups ${JSON.stringify([stage, order?.kind, order?.end?.state, page?.state, Object.keys(notices)])}`
+}
+
+function nameRecord({ phase, haChange, cephFlags, guests, nodes }: ShutdownRecord): string {
+  const stoppedCount = guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds !== undefined).length
+  const commandedCount = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined).length
+  return `record ${JSON.stringify([phase, haChange, cephFlags, guests.length, stoppedCount, commandedCount])}`
+}

@@ -57,11 +57,19 @@ async function killEverywhere(example: Typed): Promise<Tried> {
   return { points: tried.size, failures: [...failures] }
 }
 
+interface KillOptions {
+  /** Is asked each time that a point comes which was not tried yet. */
+  isWanted?(): boolean
+  /** The name under which a point is remembered. */
+  rename?(point: string): string
+}
+
 /** Kills the worker process at each point at which none was killed yet. */
-function killOnceAt(proof: ProofInstallation, tried: Set<string>): void {
+export function killOnceAt(proof: ProofInstallation, tried: Set<string>, options: KillOptions = {}): void {
+  const { isWanted = () => true, rename = (point) => point } = options
   const diesAt = (point: string): boolean => {
-    if (tried.has(point) || !isTried(point)) return false
-    tried.add(point)
+    if (tried.has(rename(point)) || !isTried(point) || !isWanted()) return false
+    tried.add(rename(point))
     proof.killWorker()
     return true
   }
