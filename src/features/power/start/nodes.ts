@@ -3,6 +3,7 @@ import { Refused } from '../../../core/errors.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { requirePower, type StartContext, updateRecord, waitUntil } from './context.ts'
 import { NodeSwitch, type PowerOnResult } from './power-on.ts'
+import { type NodeForPerson, PowerRequest } from './power-request.ts'
 import { type ClusterReturn, readClusterReturn } from './returned-nodes.ts'
 
 /** Silent nodes are powered on again this often. All other times in this file are counted in such turns. */
@@ -13,8 +14,7 @@ const nodeBootMs = 8 * 60_000
 export const waitForQuorumMinutes = 30
 export const waitForOthersMinutes = 5
 
-/** Round 1 of the step has its result. */
-const askedRound = 2
+/** Round 1 of the step has its result, and round 2 belongs to the request to a person. */
 const firstSwitchRound = 3
 
 type Results = Map<string, PowerOnResult>
@@ -26,7 +26,8 @@ type Results = Map<string, PowerOnResult>
 export async function bringNodesBack(context: StartContext, record: ShutdownRecord): Promise<string[]> {
   await updateRecord(context, () => ({ phase: 'starting' }))
 
-  const seen = await waitForNodes(context, record)
+  const request = new PowerRequest(context)
+  const seen = await waitForNodes(context, record, request)
   const missing = listAbsent(seen)
   await updateRecord(context, ({ nodes }) => ({
     nodes: nodes.map((node) =>
@@ -37,16 +38,18 @@ export async function bringNodesBack(context: StartContext, record: ShutdownReco
     throw new Refused('no-quorum-yet', { minutes: waitForQuorumMinutes, nodes: missing.join(', ') || '-' })
   }
 
-  // A request that was posted has stored this round.
-  const wasPersonAsked = await context.step('nodes', async () => false, askedRound)
-  if (wasPersonAsked && missing.length === 0) await context.says('person', { title: context.say('allOn'), state: 'ok' })
+  if (missing.length === 0) await request.withdraw()
   return missing
 }
 
 const listAbsent = ({ nodes }: ClusterReturn): string[] =>
   nodes.filter(({ state }) => state !== 'back').map(({ name }) => name)
 
-async function waitForNodes(context: StartContext, record: ShutdownRecord): Promise<ClusterReturn> {
+async function waitForNodes(
+  context: StartContext,
+  record: ShutdownRecord,
+  request: PowerRequest,
+): Promise<ClusterReturn> {
   const switches = openSwitches(context, record)
   const manualNodes = await context.drills.listManualPowerNodes(context.job.cluster)
   let seen = await readClusterReturn(context.proxmox, record)
@@ -65,7 +68,7 @@ async function waitForNodes(context: StartContext, record: ShutdownRecord): Prom
 
     await requirePower(context)
     const results = await powerOnSilentNodes(switches, seen)
-    await askPerson(context, listRequests(context, results, { waitedMs, manualNodes, seen }))
+    await request.ask(listNodesForPerson(context, results, { waitedMs, manualNodes, seen }))
     await waitUntil(context, readAgain, turnMs)
 
     waitedMs += turnMs
@@ -112,13 +115,11 @@ interface Situation {
   seen: ClusterReturn
 }
 
-/** A node that a person has to power on, and why. */
-interface Request {
-  node: string
-  reason: string
-}
-
-function listRequests({ say }: StartContext, results: Results, { waitedMs, manualNodes, seen }: Situation): Request[] {
+function listNodesForPerson(
+  { say }: StartContext,
+  results: Results,
+  { waitedMs, manualNodes, seen }: Situation,
+): NodeForPerson[] {
   const states = [...results.values()].map(({ state }) => state)
   const isDeviceBooting = waitedMs < deviceBootMs && states.includes('device-failed')
   const isSenderComing = seen.quorum !== 'no-answer' || states.includes('on-its-way') || isDeviceBooting
@@ -134,21 +135,5 @@ function listRequests({ say }: StartContext, results: Results, { waitedMs, manua
   return [...results].flatMap(([node, result]) => {
     const reason = findReason(node, result)
     return reason === undefined ? [] : [{ node, reason }]
-  })
-}
-
-/** The request is one message, which notifies once and is edited as nodes appear. */
-async function askPerson({ step, says, say }: StartContext, requests: readonly Request[]): Promise<void> {
-  if (requests.length === 0) return
-
-  const nodesByReason = new Map<string, string[]>()
-  for (const { node, reason } of requests) nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node])
-  const reasons = [...nodesByReason].map(([reason, nodes]) => `${nodes.join(', ')}: ${reason}`)
-
-  await step('nodes', async () => true, askedRound)
-  await says('person', {
-    title: say('pressPower', { nodes: requests.map(({ node }) => node).join(', ') }),
-    state: 'waiting',
-    text: [...reasons, say('goesOn')].join('\n'),
   })
 }

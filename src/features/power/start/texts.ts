@@ -1,4 +1,4 @@
-/** The texts of the job that starts a cluster, and of its offer. */
+/** The texts of the job that starts a cluster. */
 import type { Same } from '../../../core/language.ts'
 
 const en = {

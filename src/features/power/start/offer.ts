@@ -1,0 +1,96 @@
+/** Offers `cluster start` when nodes come back from a shutdown without it, as when somebody presses their power buttons. */
+import { type Card, CardStage } from '../../../core/cards/outbox.ts'
+import type { DispatchServices } from '../../../core/events.ts'
+import { fill } from '../../../core/language.ts'
+import { commandButton } from '../../../core/message.ts'
+import type { EventLog } from '../../watch/event-log.ts'
+import type { WatchState } from '../../watch/state.ts'
+import { isPowerJob } from '../planned-outage.ts'
+import type { RecordedNode, ShutdownRecord } from '../shutdown-record.ts'
+import { readClusterReturn } from './returned-nodes.ts'
+
+const en = {
+  title: 'Cluster {cluster} is waiting for its start: {nodes} came back',
+  text: 'Until you start the cluster, only guests with onboot run again, and HA and the Ceph flags stay as the shutdown left them.',
+  textOfLateNode: 'The last start could not finish. Start the cluster again to put back the rest.',
+  button: 'Start the cluster',
+}
+
+const es: typeof en = {
+  title: 'El clúster {cluster} espera su encendido: ya hay respuesta de {nodes}',
+  text: 'Hasta que enciendas el clúster, solo vuelven los guests con onboot, y HA y los indicadores de Ceph siguen como los dejó el apagado.',
+  textOfLateNode: 'El último encendido no pudo terminar. Enciende el clúster otra vez para restablecer el resto.',
+  button: 'Encender el clúster',
+}
+
+type Services = Pick<DispatchServices, 'power' | 'jobs' | 'outbox' | 'clusters' | 'hash'>
+type Watch = Pick<EventLog<WatchState>, 'view' | 'loadState'>
+
+const maxLiveJobCount = 1000
+
+/** Posts the offer once, if it is due. Proxmox is asked only while the watcher sees a node that Quorum has shut down. */
+export async function offerStart(cluster: string, watch: Watch, services: Services): Promise<void> {
+  const record = await services.power.readShutdown(cluster)
+  if (!record || record.phase === 'started') return
+
+  const shutDown = record.nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)
+  if (shutDown.length === 0) return
+
+  // A start takes the nodes that are back out of this list, so a node that returns after it gets an offer of its own.
+  const key = `o-${services.hash({ record: record.id, shutDown })}`
+  if (await services.outbox.find(key)) return
+  if (!(await isAnySeen(shutDown, watch))) return
+  if (await isSomebodyElseStarting(cluster, record, services)) return
+
+  const { nodes } = await readClusterReturn(services.clusters.get(cluster), record)
+  const returned = nodes.filter(({ state, commandedAtMs }) => state === 'back' && commandedAtMs !== undefined)
+  if (returned.length === 0 || nodes.some(({ state }) => state === 'going-down')) return
+
+  const card = buildOffer(record, { key, cluster, nodes: returned.map(({ name }) => name).join(', ') })
+  const shutdownJob = await services.jobs.get(record.shown.job)
+  if (shutdownJob && record.orderedBy === 'person') card.mentions = [shutdownJob.requester]
+  await services.outbox.put(card)
+}
+
+async function isAnySeen(nodes: readonly RecordedNode[], watch: Watch): Promise<boolean> {
+  const view = await watch.view()
+  if (!view || view.state === 'unseen') return false
+  if (nodes.some(({ name }) => name === view.answeredBy)) return true
+  if (view.state === 'stale') return false
+
+  const { state } = await watch.loadState()
+  return nodes.some(({ name }) => state?.nodes[name]?.isOnline)
+}
+
+/** The UPS rule starts what it has shut down, unless its UPS has stopped answering. */
+async function isSomebodyElseStarting(
+  cluster: string,
+  record: ShutdownRecord,
+  { jobs, power }: Services,
+): Promise<boolean> {
+  const liveJobs = await jobs.list({ cluster, live: true, most: maxLiveJobCount })
+  if (liveJobs.some(isPowerJob)) return true
+
+  const isOwedByRule = record.orderedBy === 'ups' && record.phase !== 'starting'
+  if (!isOwedByRule || !power.findUpsRule(cluster)) return false
+  return (await power.readUps(cluster)).state === 'read'
+}
+
+function buildOffer({ phase, shown }: ShutdownRecord, values: { key: string; cluster: string; nodes: string }): Card {
+  const { target, language } = shown
+  const texts = { en, es }[language]
+
+  return {
+    key: values.key,
+    cluster: values.cluster,
+    target,
+    language,
+    order: CardStage.final,
+    message: {
+      title: fill(texts.title, values),
+      state: 'warning',
+      text: phase === 'starting' ? texts.textOfLateNode : texts.text,
+      actions: [{ ...commandButton('cluster start', texts.button), style: 'primary' }],
+    },
+  }
+}
