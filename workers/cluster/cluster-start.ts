@@ -2,7 +2,7 @@ import { nooutNeed } from '../../src/cluster/ceph/noout.ts'
 import { disarmedState } from '../../src/cluster/guests/ha-state.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
-import { expectClusterToStart } from '../../src/features/power/expected-events.ts'
+import { expectClusterToStart, expectClusterToStayOff } from '../../src/features/power/expected-events.ts'
 import { restoreCeph } from '../../src/features/power/start/ceph.ts'
 import { requirePower, StartOrder, updateRecord } from '../../src/features/power/start/context.ts'
 import { startGuests } from '../../src/features/power/start/guests.ts'
@@ -59,6 +59,11 @@ export default defineWorker({
       await updateRecord(context, () => findOwed(record, report))
       return describeReport(report, context)
     })
+  },
+  async cleanUp(context, _upids, results) {
+    // Somebody who cancels the start before there is quorum wants the cluster to stay off.
+    const isCancelledEarly = !('nodes' in results) && (await context.stopAsked()) !== undefined
+    if (isCancelledEarly) await expectClusterToStayOff(context)
   },
   async leftovers({ proxmox, say }) {
     const options = { timeoutMs: leftoversTimeoutMs }

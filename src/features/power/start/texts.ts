@@ -23,10 +23,10 @@ const en = {
     goesOn: 'The start goes on by itself when the nodes answer.',
     allOn: 'All nodes are on',
 
-    up: 'Cluster {cluster} is up again: {count} guests running',
+    up: 'Cluster {cluster} is up again: {count} guests are back',
     upWithoutGuests: 'Cluster {cluster} is up again',
-    partlyUp: 'Cluster {cluster} is only partly up: {count} of {total} guests running',
-    upWithoutNodes: 'Cluster {cluster} is up without {nodes}: {count} of {total} guests running',
+    partlyUp: 'Cluster {cluster} is only partly up: {count} of {total} guests are back',
+    upWithoutNodes: 'Cluster {cluster} is up without {nodes}: {count} of {total} guests are back',
     finish: 'Finish the start',
 
     cephServes: 'It serves its data.',
@@ -43,7 +43,7 @@ const en = {
     notRunningAfterStart: 'unknown. Proxmox accepted the start.',
     gone: 'Not started, because deleted or replaced since the shutdown: {names}.',
     stillRunning: 'Off before, started at boot, and still running after two requests to shut down: {names}.',
-    nodesMissing: 'Still off: {nodes}. Check the power and the console. Then `cluster start` does the rest.',
+    nodesMissing: 'No answer from {nodes}. Check the power and the console. Then `cluster start` does the rest.',
     cephNotServing: 'Ceph does not serve all of its data after {minutes} minutes. See: `ceph status`',
     flagsKept: 'These Ceph flags are still set: {flags}.',
     nooutKept:
@@ -96,10 +96,10 @@ const es: Same<typeof en> = {
     goesOn: 'El encendido continúa solo cuando los nodos respondan.',
     allOn: 'Todos los nodos están encendidos',
 
-    up: 'El clúster {cluster} funciona de nuevo: {count} guests en ejecución',
+    up: 'El clúster {cluster} funciona de nuevo: {count} guests de vuelta',
     upWithoutGuests: 'El clúster {cluster} funciona de nuevo',
-    partlyUp: 'El clúster {cluster} funciona solo en parte: {count} de {total} guests en ejecución',
-    upWithoutNodes: 'El clúster {cluster} funciona sin {nodes}: {count} de {total} guests en ejecución',
+    partlyUp: 'El clúster {cluster} funciona solo en parte: {count} de {total} guests de vuelta',
+    upWithoutNodes: 'El clúster {cluster} funciona sin {nodes}: {count} de {total} guests de vuelta',
     finish: 'Terminar el encendido',
 
     cephServes: 'Entrega sus datos.',
@@ -117,8 +117,7 @@ const es: Same<typeof en> = {
     gone: 'Sin iniciar, por eliminación o reemplazo después del apagado: {names}.',
     stillRunning:
       'Apagados antes, iniciados en el arranque y aún en ejecución tras dos solicitudes de apagado: {names}.',
-    nodesMissing:
-      'Sigue sin encender: {nodes}. Revisa la energía y la consola. Después, `cluster start` hace el resto.',
+    nodesMissing: 'Sin respuesta de {nodes}. Revisa la energía y la consola. Después, `cluster start` hace el resto.',
     cephNotServing: 'Ceph no entrega todos sus datos después de {minutes} minutos. Mira: `ceph status`',
     flagsKept: 'Estos indicadores de Ceph siguen activos: {flags}.',
     nooutKept:

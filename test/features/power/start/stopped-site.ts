@@ -1,0 +1,137 @@
+/** Twelve guests on a simulated cluster that has been shut down, with the record that a shutdown leaves. */
+import { onTestFinished } from 'vitest'
+import { parseStartup } from '../../../../src/cluster/guests/config/startup.ts'
+import type { Message } from '../../../../src/core/message.ts'
+import type { DrillServices } from '../../../../src/features/drills/drills.ts'
+import type { RecordedGuest, ShutdownRecord } from '../../../../src/features/power/shutdown-record.ts'
+import { nodeByName } from '../../../../src/simulator/model.ts'
+import { powerOn, shutDown } from '../../../../src/simulator/power.ts'
+import type { SchemaVersion } from '../../../../src/simulator/schema/load.ts'
+import { CommandHarness } from '../../../commands/fixtures/harness.ts'
+import { simInstallation } from '../../../fixtures/sim-installation.ts'
+import { until } from '../../../until.ts'
+import { TwelveGuests } from '../twelve-guests.ts'
+
+const cephFlags = ['noout', 'norebalance']
+
+export class StoppedSite {
+  readonly harness: CommandHarness
+  readonly site: TwelveGuests
+  readonly before: ReturnType<TwelveGuests['describe']>
+  /** The nodes whose switch was used, in their order. */
+  readonly switched: string[] = []
+
+  private constructor(harness: CommandHarness, site: TwelveGuests) {
+    this.harness = harness
+    this.site = site
+    this.before = site.describe()
+  }
+
+  /** `upTo`: a shutdown may end before the nodes get their command. */
+  static async open({ pve = '9.2', upTo = 'nodes' }: { pve?: SchemaVersion; upTo?: 'guests' | 'nodes' } = {}) {
+    const harness = await CommandHarness.open({ pve, speed: 100 })
+    onTestFinished(() => harness.close())
+
+    const stopped = new StoppedSite(harness, await TwelveGuests.addTo(harness.sim.cluster, { cephFlag: 'noscrub' }))
+    // With its disk on Ceph, the start of old-crm at boot fails if the placement groups peer for too long.
+    delete harness.sim.cluster.nodes[0]!.config.guests.get(110)!.keys.scsi0
+
+    await harness.power.saveShutdown('main', await stopped.#stopGuests(pve))
+    if (upTo === 'nodes') await stopped.stopNodes()
+    return stopped
+  }
+
+  get record(): ShutdownRecord {
+    return this.harness.power.shutdowns.get('main')!
+  }
+
+  pass(seconds: number): Promise<void> {
+    return this.harness.sim.cluster.clock.advance(seconds)
+  }
+
+  pressPower(...nodes: string[]): void {
+    const { cluster } = this.harness.sim
+    for (const node of nodes) powerOn(cluster, nodeByName(cluster, node)!)
+  }
+
+  /** Waits until the nodes have booted and have started their own guests. */
+  async waitForBoot(): Promise<void> {
+    await this.pass(300)
+    await until(() => this.harness.proxmox.clusterStatus().catch(() => undefined), 'an answer of the cluster')
+  }
+
+  /** The real job runner. By default each node has a switch, as in the lab. */
+  async install(drills: Partial<DrillServices> = {}) {
+    const power = async (node: string) => {
+      this.switched.push(node)
+      this.pressPower(node)
+    }
+    const means = this.harness.drills.means
+    const installation = await simInstallation(this.harness, { drills: { means, power, ...drills } })
+    onTestFinished(() => installation.close())
+
+    const start = async ({ crashes = false } = {}) => {
+      const job = await installation.carryOut('cluster start', { crashes })
+      if (installation.faults.length > 0) throw installation.faults[0]
+      return job
+    }
+    const readRequest = async (): Promise<Message | undefined> => {
+      const { card, id } = this.harness.enqueued.at(-1) ?? {}
+      return (await installation.cards.get(`${card}.${id}.person`))?.message
+    }
+    return { start, readRequest }
+  }
+
+  /** Notes the command in the record. The nodes are still on. */
+  commandNodes(): void {
+    const commandedAtSeconds = this.harness.sim.cluster.clock.now()
+    for (const node of this.record.nodes) Object.assign(node, { commandedAtMs: Date.now(), commandedAtSeconds })
+    this.record.phase = 'down'
+  }
+
+  async stopNodes(): Promise<void> {
+    const { cluster } = this.harness.sim
+    this.commandNodes()
+    for (const node of cluster.nodes) shutDown(cluster, node, 'shutdown')
+    await this.pass(600)
+    for (const node of this.record.nodes) node.commandedAtMs = Date.now() - 600_000
+  }
+
+  async #stopGuests(pve: SchemaVersion): Promise<ShutdownRecord> {
+    const { proxmox, sim } = this.harness
+    const seenAtSeconds = Math.floor(sim.cluster.clock.now())
+    const { guests: listed, nodes } = await proxmox.resources()
+    const running = listed.filter(({ name }) => name in this.before.running)
+
+    const canDisarm = pve === '9.2'
+    if (canDisarm) await proxmox.disarmHa('ignore')
+    await this.pass(40)
+
+    const guests: RecordedGuest[] = []
+    for (const guest of running) {
+      const { vmid, kind, name, node, haState } = guest
+      const startup = parseStartup((await proxmox.guestConfig(guest)).startup)
+      const stoppedAtSeconds = await proxmox.nodeTime(node)
+      guests.push({ vmid, kind, name, node, startup, isHaManaged: haState !== undefined, stoppedAtSeconds })
+      await proxmox.guestPower(guest, 'shutdown')
+    }
+    await this.pass(120)
+    for (const flag of cephFlags) await proxmox.setCephFlag(flag, true)
+
+    return {
+      id: 'j-down',
+      phase: 'stopping',
+      orderedBy: 'person',
+      beganAtMs: Date.now(),
+      seenAtSeconds,
+      shown: { job: 'j-down', card: 'c-down', target: 'web:general', language: 'en', tz: 'UTC' },
+      guests,
+      offVmids: listed.filter((guest) => !running.includes(guest)).map(({ vmid }) => vmid),
+      nodes: nodes.map(({ name }) => ({ name, isCephMonitor: true })),
+      haChange: canDisarm ? 'disarmed' : 'guests-stopped',
+      cephFlags,
+    }
+  }
+}
+
+export const listFields = ({ fields = [] }: Message): string[] => fields.map(({ name, value }) => `${name}: ${value}`)
