@@ -37,6 +37,7 @@ import { startBriefs, startHealthChecks } from './worker/health.ts'
 import { startIncidentUpdaters, startVerdictPosters } from './worker/incidents.ts'
 import { createHostMeasurer } from './worker/measure-hosts.ts'
 import { openPlanning } from './worker/planning.ts'
+import { watchForReturnedNodes } from './worker/returned-nodes.ts'
 import { openRoot } from './worker/root.ts'
 import { startUpsMonitors } from './worker/ups.ts'
 
@@ -127,6 +128,7 @@ export async function runWorker(
   const planning = openPlanning(runtime, { ...options, jobs: jobService, schedules, ends: auditedEnds, writers })
   const expiries = startExpiryChecks(runtime, planning.services)
   const briefs = startBriefs(runtime, planning.services)
+  const stopStartOffers = watchForReturnedNodes(runtime, planning.services)
 
   const worker = new JobRunner({
     redis: runtime.queueRedis,
@@ -197,6 +199,7 @@ export async function runWorker(
     hasRunningJobs: () => worker.hasRunningJobs(),
     async close() {
       expiries.stop()
+      stopStartOffers()
       rightsReports.stop()
       await Promise.all(incidentUpdaters.map((updater) => updater.stop()))
       await Promise.all(verdictPosters.map((poster) => poster.stop()))
