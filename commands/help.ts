@@ -2,13 +2,15 @@ import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
 import { type Answer, answer, defineCommand, type Plan } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
-import { aboutCommand } from '../src/core/help/about-command.ts'
+import { aboutAt, aboutCommand } from '../src/core/help/about-command.ts'
 import { aboutGroup, allCommands, firstPage } from '../src/core/help/lists.ts'
 import type { Extent, Reader } from '../src/core/help/reader.ts'
 import { tokenize } from '../src/core/parsing/parse.ts'
 import { parseChoice } from '../src/core/parsing/values/choice.ts'
 import { roles } from '../src/core/roles.ts'
 import { withInvitation } from '../src/features/course/invitation.ts'
+
+const atTopicPattern = /^(?:at|later|hora|a-las|m[aá]s tarde):?$/
 
 /** Shows the everyday commands, or explains one command or group. Each card fits a phone, and `all` shows the rest of it. */
 export default defineCommand({
@@ -53,6 +55,12 @@ export default defineCommand({
         anyone: 'none',
         cannot: '{role}; you do not have it here. Ask: {who}',
         also: 'Other names',
+        later: 'Later',
+        laterTimes: '{key}:02:00, {key}:in 2h',
+        laterTitle: 'Order a change for later',
+        laterText:
+          'Add `{key}:` and a time in your time zone to a command that runs as a job. It is confirmed now, and checked again at that time. A time without a day is the next one, and tonight is the next 02:00.',
+        laterJobs: 'Show the jobs',
         drill: 'causes a failure on purpose: asks for the approval of another person',
         access: 'changes permissions: asks for the approval of another person',
         pools: 'Roles limited to pools',
@@ -96,6 +104,12 @@ export default defineCommand({
         anyone: 'ninguno',
         cannot: '{role}; aquí no lo tienes. Pídeselo a: {who}',
         also: 'Otros nombres',
+        later: 'Más tarde',
+        laterTimes: '{key}:02:00, {key}:en 2h',
+        laterTitle: 'Programar un cambio para más tarde',
+        laterText:
+          'Agrega {key}: y una hora de tu zona horaria a un comando que se ejecuta como trabajo. Se confirma ahora y se vuelve a comprobar a esa hora. Una hora sin día es la próxima, y «esta noche» son las próximas 02:00.',
+        laterJobs: 'Ver los trabajos',
         drill: 'provoca una falla a propósito: pide la aprobación de otra persona',
         access: 'cambia permisos: pide la aprobación de otra persona',
         pools: 'Roles limitados a pools',
@@ -115,6 +129,7 @@ export default defineCommand({
     { say: 'help vm create', answers: true },
     { say: 'help vm', answers: true },
     { say: 'help all', answers: true },
+    { say: 'help at', answers: true },
     { say: 'help xyzzy', refuses: 'unknown-command' },
   ],
   async plan({ args, asker, cluster, channel, say, services }) {
@@ -141,6 +156,8 @@ export default defineCommand({
     const typed = tokens.map(({ text }) => text.toLowerCase()).join(' ')
     const group = services.catalogue.groupNamed(typed)?.name
     if (group !== undefined) return answerWith((extent) => aboutGroup(group, extent, reader))
+
+    if (atTopicPattern.test(typed)) return answer(aboutAt(reader))
 
     const found = services.catalogue.findExact(tokens)
     if (!found) throw new Refused('unknown-command', { given: typed.slice(0, 80) })

@@ -6,7 +6,8 @@ import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
 import { type Addressing, chooseCluster, takesCommands } from '../../core/orders/choose-cluster.ts'
 import { limitToPools, rightsFor } from '../../core/orders/rights.ts'
-import { completeValue, type OwnLists } from '../../core/parsing/completion-values.ts'
+import { takesAt } from '../../core/parsing/at-argument.ts'
+import { completeTime, completeValue, type OwnLists } from '../../core/parsing/completion-values.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { holds, type Identity } from '../../core/roles.ts'
 
@@ -82,6 +83,10 @@ export function argumentHelp(ports: Options): ArgumentHelp {
   async function listValues(allowed: Allowed, question: Question & Typing): Promise<Choice[]> {
     const { argument, typed } = question
     const { entry, cluster, pools } = allowed
+
+    if (argument === 'at' && takesAt(entry.command)) {
+      return completeTime(typed, await ports.languageOf(question.identity, question.locales))
+    }
 
     const schema = findArg(entry.command.args, argument)
     if (schema && describeArg(schema).kind === 'command') {

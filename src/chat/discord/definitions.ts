@@ -11,7 +11,16 @@ import { type ArgFacts, describeArg } from '../../core/args.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
 import type { Language } from '../../core/language.ts'
 import { isCompleted } from '../../core/parsing/completion-values.ts'
-import { groupByWord, type SlashCommand, slashCommands, slashNameOf, splitArguments, wordAt } from './layout.ts'
+import { longestTime } from '../../core/parsing/values/later-time.ts'
+import {
+  groupByWord,
+  hasAtOption,
+  type SlashCommand,
+  slashCommands,
+  slashNameOf,
+  splitArguments,
+  wordAt,
+} from './layout.ts'
 import { formerSubcommand, freeText } from './line.ts'
 import { cut } from './texts.ts'
 
@@ -26,6 +35,7 @@ const descriptionLengths = [longestDescription, 80, 70, 60, 50, 45, 40, 35, 30, 
 
 const common = {
   explain: { en: 'Only show plan', es: 'Solo ver el plan' },
+  at: { en: 'Later. As 02:00', es: 'Luego. Como 02:00' },
   cluster: { en: 'Cluster', es: 'Clúster' },
   formerName: { en: 'Former name of', es: 'Nombre anterior de' },
 }
@@ -154,6 +164,14 @@ function optionsOf(entry: Entry, most: number, { clusters }: Context): APIApplic
   }
   if (entry.command.risk !== 'reads')
     options.push({ type: OptionType.Boolean, ...described('explain', common.explain, most) })
+  if (hasAtOption(entry)) {
+    options.push({
+      type: OptionType.String,
+      ...described('at', common.at, most),
+      max_length: longestTime,
+      autocomplete: true,
+    })
+  }
   return options
 }
 

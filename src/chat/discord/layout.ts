@@ -2,6 +2,7 @@
 import type { z } from 'zod'
 import { describeArg } from '../../core/args.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
+import { takesAt } from '../../core/parsing/at-argument.ts'
 
 /** Discord's limit for the subcommands of a command, and for the options of a subcommand. */
 const maxOptions = 25
@@ -77,3 +78,7 @@ export function splitArguments({ command }: Entry): { own: string[]; shared: str
   if (names.length <= room) return { own: names, shared: [] }
   return { own: names.slice(0, room - 1), shared: names.slice(room - 1) }
 }
+
+/** Whether `at` is an option of this command. It never takes the place of another: without room, the line goes into `/pve`. */
+export const hasAtOption = ({ command }: Entry): boolean =>
+  takesAt(command) && Object.keys(command.args.shape).length < maxOptions - 2

@@ -5,8 +5,8 @@ import type { Message } from '../../core/message.ts'
 import { tryReadLine } from '../../core/orders/read-order.ts'
 import { assignArguments, type GivenArguments } from '../../core/parsing/parse.ts'
 import { isShellField } from '../cards.ts'
-import { type SlashCommand, slashCommands, splitArguments } from './layout.ts'
-import { completedLine } from './line.ts'
+import { hasAtOption, type SlashCommand, slashCommands, splitArguments } from './layout.ts'
+import { completedLine, freeText } from './line.ts'
 
 /** A suggestion in prose follows a colon and ends its clause: `To power it on: node wake pve2.` */
 const commandAfterColonPattern = /(?<=: )[a-z]+ [a-z][^`\n()]{0,200}?(?=[.,;](?:\s|$)|\)|$)/gm
@@ -74,7 +74,11 @@ export class SlashSyntax {
     if (isUsage) return [slashCommand, ...rest.map(({ text }) => text)].join(' ')
 
     try {
-      return [slashCommand, ...writeOptions(entry, assignArguments(rest, entry.command))].join(' ')
+      const given = assignArguments(rest, entry.command)
+      const lacksOption = given.at !== undefined && !hasAtOption(entry)
+      if (lacksOption) return `/${freeText.command} ${freeText.option}:${line.replace(/^\/(?:pve )?/, '')}`
+
+      return [slashCommand, ...writeOptions(entry, given)].join(' ')
     } catch (error) {
       if (error instanceof Refused) return line
       throw error
@@ -83,7 +87,7 @@ export class SlashSyntax {
 }
 
 /** Values have no quotes, since Discord would make them part of the value. */
-function writeOptions(entry: Entry, { values, cluster, explain }: GivenArguments): string[] {
+function writeOptions(entry: Entry, { values, cluster, explain, at }: GivenArguments): string[] {
   const { shared } = splitArguments(entry)
   const given = Object.entries(values)
   const options = given
@@ -96,6 +100,7 @@ function writeOptions(entry: Entry, { values, cluster, explain }: GivenArguments
 
   if (cluster) options.push(`cluster:${cluster}`)
   if (explain) options.push('explain:True')
+  if (at) options.push(`at:${at}`)
   return options
 }
 

@@ -15,13 +15,10 @@ export function describeRequest({ requester, requesterName, line, formLine }: Or
   return { by: requesterName ?? requester, line: characters.join('') }
 }
 
+type FormOrder = Pick<Order, 'path' | 'values'> & Partial<Pick<Order, 'dueAtMs' | 'tz'>>
+
 /** The line that orders the same as a form with these values. */
-export function formatFormLine({
-  path,
-  values,
-  dueAtMs,
-  tz,
-}: Pick<Order, 'path' | 'values' | 'dueAtMs' | 'tz'>): string {
+export function formatFormLine({ path, values, dueAtMs, tz = 'UTC' }: FormOrder): string {
   const pairs = Object.entries(values).map(([name, value]) => `${name}:${quoteValue(value)}`)
   if (dueAtMs !== undefined) pairs.push(`at:${quoteValue(writeDueMoment(dueAtMs, tz))}`)
   return [path, ...pairs].join(' ')

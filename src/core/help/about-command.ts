@@ -3,6 +3,8 @@ import { type ArgFacts, describeArg } from '../args.ts'
 import type { Entry } from '../catalogue.ts'
 import type { Answer } from '../command.ts'
 import { commandButton, type Field, type Table } from '../message.ts'
+import { takesAt } from '../parsing/at-argument.ts'
+import { atWords } from '../parsing/at-texts.ts'
 import { wants } from '../refusal.ts'
 import { holds } from '../roles.ts'
 import { spellDescription, spellKey, spellOption } from '../spanish/spanish-arguments.ts'
@@ -41,6 +43,8 @@ export function aboutCommand(entry: Entry, extent: Extent, reader: Reader): Answ
     { name: words.say.usage, value: writeUsage(entry, extent === 'whole' ? all : all.filter(isMain), reader) },
     ...rightsFields(entry, reader),
   ]
+  if (takesAt(command)) fields.push({ name: say('later'), value: writeTimes(reader), weight: 'detail' })
+
   const names = listOtherNames(entry, reader)
   if (names.length > 0) fields.push({ name: say('also'), value: names.join(', '), weight: 'detail' })
   fields.push({ name: words.say.examples, value: examples.join('\n') })
@@ -54,6 +58,21 @@ export function aboutCommand(entry: Entry, extent: Extent, reader: Reader): Answ
   }
   return card
 }
+
+/** Writes the card of `help at`. */
+export function aboutAt(reader: Reader): Answer {
+  const { say, language, services } = reader
+  const key = spellKeyFor('at', reader)
+  const examples = atWords[language].examples.map((time) => `/pve ${typed('vm reboot web1', reader)} ${key}:${time}`)
+  return {
+    title: say('laterTitle'),
+    text: say('laterText', { key }),
+    fields: [{ name: services.words[language].say.examples, value: examples.join('\n') }],
+    actions: [commandButton('job list', say('laterJobs'))],
+  }
+}
+
+const writeTimes = (reader: Reader): string => reader.say('laterTimes', { key: spellKeyFor('at', reader) })
 
 const listArguments = ({ command }: Entry): Argument[] =>
   Object.entries(command.args.shape).map(([name, schema]) => ({ name, ...describeArg(schema as z.ZodType) }))

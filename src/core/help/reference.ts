@@ -3,6 +3,7 @@ import { describeArg } from '../args.ts'
 import type { Catalogue, Entry } from '../catalogue.ts'
 import type { Language } from '../language.ts'
 import { fill } from '../language.ts'
+import { takesAt } from '../parsing/at-argument.ts'
 import type { Words } from '../ports.ts'
 import { wants } from '../refusal.ts'
 import { spellKey } from '../spanish/spanish-arguments.ts'
@@ -17,6 +18,9 @@ const headings = {
     required: 'required',
     aliases: 'Also: {aliases}.',
     groups: 'Groups have other names too: {groups}.',
+    later: 'Takes `at:`.',
+    aboutLater:
+      '`at:` orders a job for later, in your time zone: `at:02:00`, `at:sat 22:00`, `at:in 2h`, `at:tonight`, `at:2027-01-03 02:00`. A plan that needs a password or a pasted line is refused with it.',
     facts: 'Role: {role}. Risk: {risk}.',
     risks: {
       reads: 'reads, answers at once',
@@ -33,6 +37,9 @@ const headings = {
     required: 'obligatorio',
     aliases: 'También: {aliases}.',
     groups: 'Los grupos también tienen otros nombres: {groups}.',
+    later: 'Acepta `hora:`.',
+    aboutLater:
+      '`hora:` programa un trabajo para más tarde, en tu zona horaria: `hora:02:00`, `hora:sáb 22:00`, `hora:en 2h`, `hora:esta noche`, `hora:2027-01-03 02:00`. Un plan que necesita una contraseña o una línea pegada se rechaza con ella.',
     facts: 'Rol: {role}. Riesgo: {risk}.',
     risks: {
       reads: 'lee y responde al instante',
@@ -45,13 +52,13 @@ const headings = {
 
 /** The command reference as Markdown: every command with its words, arguments and examples. */
 export function reference(catalogue: Catalogue, language: Language, words: Words): string {
-  const { title, intro, groups } = headings[language]
+  const { title, intro, aboutLater, groups } = headings[language]
   const renamed = [...catalogue.groups].flatMap(([name, { aliases = {} }]) => {
     const words = Object.values(aliases).flat()
     return words.length === 0 ? [] : `\`${name}\` (${words.map((word) => `\`${word}\``).join(', ')})`
   })
   const sections = catalogue.entries.map((entry) => commandSection(entry, catalogue, language, words))
-  return `${[title, intro, fill(groups, { groups: renamed.join(', ') }), ...sections].join('\n\n')}\n`
+  return `${[title, intro, aboutLater, fill(groups, { groups: renamed.join(', ') }), ...sections].join('\n\n')}\n`
 }
 
 function commandSection(entry: Entry, catalogue: Catalogue, language: Language, words: Words): string {
@@ -63,6 +70,7 @@ function commandSection(entry: Entry, catalogue: Catalogue, language: Language, 
   if (file !== path) return `## ${path}\n\n${summary}: [${file}](#${file.replaceAll(' ', '-')}).`
 
   const about = [`${summary}.`, fill(facts, { role: command.role, risk: risks[command.risk] })]
+  if (takesAt(command)) about.push(headings[language].later)
   const otherNames = catalogue.aliasesOf(entry).map((name) => `\`${name}\``)
   if (otherNames.length > 0) about.push(fill(aliases, { aliases: otherNames.join(', ') }))
   const parts = [`## ${path}`, about.join(' ')]

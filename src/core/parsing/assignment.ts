@@ -173,6 +173,9 @@ export class Assignment {
   #isValueNext(key: string): boolean {
     const words = this.#followingWords()
     if (words.length > 1 && isFreeText(key)) return words[0]!.quoted
+
+    // In `description: at:noon`, the key would otherwise have no value.
+    if (words.length === 0 && isFreeText(key)) return this.#isAt(this.#unread[0])
     return words.length > 0
   }
 
@@ -218,10 +221,14 @@ export class Assignment {
     return closestMatches(key, this.#schemas.keys(), 1).length > 0
   }
 
+  #isAt(token: Token | undefined): boolean {
+    const key = readSpanishKey(pairPattern.exec(token?.text ?? '')?.[1] ?? '', this.#schemas.keys())
+    return key === atArgument.name && readsAt(this.#command)
+  }
+
   /** A storage or a node may be called `at` or `hora`. */
   #onlyLooksLikeAt(token: Token): boolean {
-    const key = readSpanishKey(pairPattern.exec(token.text)?.[1] ?? '', this.#schemas.keys())
-    return key === atArgument.name && readsAt(this.#command) && isNameWithValue(token.text, this.#command)
+    return this.#isAt(token) && isNameWithValue(token.text, this.#command)
   }
 
   /** A command that reads `at:` only to refuse it does not offer it. */

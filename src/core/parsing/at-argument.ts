@@ -11,7 +11,7 @@ type AtObstacle = 'at-only-answers' | 'at-acts-at-once' | 'at-needs-person' | 'a
 
 export function findAtObstacle(command: Command): AtObstacle | undefined {
   const queuesJobs = command.workers !== undefined || command.examples.some(({ plans }) => plans !== undefined)
-  if (command.risk === 'reads') return command.phrases?.isChange ? 'at-acts-at-once' : 'at-only-answers'
+  if (command.risk === 'reads') return 'at-only-answers'
   if (!queuesJobs) return 'at-acts-at-once'
   if (command.needsPerson) return 'at-needs-person'
   if (command.isPlannedOnce) return 'at-planned-once'

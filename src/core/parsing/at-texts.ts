@@ -1,4 +1,18 @@
-import type { Same } from '../language.ts'
+import type { Bilingual, Same } from '../language.ts'
+
+const en = {
+  description: 'Run it later, at this time',
+  examples: ['tonight', '22:00', 'in 2h', 'tomorrow 06:00', 'sat 22:00'] as readonly string[],
+}
+
+/** What completion says of `at:`. */
+export const atWords: Bilingual<typeof en> = {
+  en,
+  es: {
+    description: 'Ejecutarlo más tarde, a esta hora',
+    examples: ['esta noche', '22:00', 'en 2h', 'mañana 06:00', 'sáb 22:00'],
+  },
+}
 
 /** Why a line with `at:` is refused. `{bare}` is the line without its time. */
 export const atErrorsEn = {
@@ -23,8 +37,8 @@ export const atErrorsEn = {
     hint: 'Name a time within a year.',
   },
   'at-only-answers': {
-    says: '{command} only answers, so it cannot be scheduled.',
-    hint: 'To ask now: `{bare}`',
+    says: '{command} answers at once and runs no job, so it cannot be scheduled.',
+    hint: 'To send it now: `{bare}`',
   },
   'at-nothing-to-do': {
     says: 'Nothing was scheduled: at present this line changes nothing, and only answers "{answer}".',
@@ -51,15 +65,15 @@ export const atErrorsEn = {
 export const atErrorsEs: Same<typeof atErrorsEn> = {
   'at-unreadable': {
     says: '«{given}» no es una hora que yo pueda leer. No se programó nada.',
-    hint: 'Escríbela como `hora:02:00`, `hora:sáb 22:00`, `hora:en 2h` o `hora:2027-01-03 02:00`.',
+    hint: 'Escríbela como `02:00`, `sáb 22:00`, `en 2h` o `2027-01-03 02:00`.',
   },
   'at-day-alone': {
     says: '«{given}» indica un día, pero no la hora. No se programó nada.',
-    hint: 'Agrega la hora, como en `hora:mañana 06:00`.',
+    hint: 'Agrega la hora, como en `mañana 06:00`.',
   },
   'at-past': {
     says: '«{given}» ya pasó: ahora es {time}. No se programó nada.',
-    hint: 'Indica una hora posterior. Una hora sin día, como `hora:02:00`, es la próxima.',
+    hint: 'Indica una hora posterior. Una hora sin día, como `02:00`, es la próxima.',
   },
   'at-skipped': {
     says: '«{given}» no existe en {tz}: el reloj se adelanta y salta esa hora. No se programó nada.',
@@ -70,8 +84,8 @@ export const atErrorsEs: Same<typeof atErrorsEn> = {
     hint: 'Indica una hora dentro de los próximos doce meses.',
   },
   'at-only-answers': {
-    says: '`{command}` solo responde, así que no se puede programar.',
-    hint: 'Para consultarlo ahora: `{bare}`',
+    says: '`{command}` responde al instante y no ejecuta un trabajo, así que no se puede programar.',
+    hint: 'Para enviarlo ahora: `{bare}`',
   },
   'at-nothing-to-do': {
     says: 'No se programó nada: por ahora esta línea no cambia nada y solo responde «{answer}».',

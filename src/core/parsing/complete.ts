@@ -5,7 +5,9 @@ import { byNeed } from '../help/everyday.ts'
 import type { Language } from '../language.ts'
 import { readSpanishKey, spellDescription, spellKey, spellOption } from '../spanish/spanish-arguments.ts'
 import { spellPath } from '../spanish/spell-line.ts'
-import { completeValue, type ValueSources } from './completion-values.ts'
+import { atArgument, takesAt } from './at-argument.ts'
+import { atWords } from './at-texts.ts'
+import { completeTime, completeValue, type ValueSources } from './completion-values.ts'
 import { readArguments, type Token } from './parse.ts'
 
 export { type Choice, choices } from '../cards/choices.ts'
@@ -50,6 +52,7 @@ async function completeArgument(
 ): Promise<Completion[]> {
   const { args, positionals = [], text } = entry.command
   const keys = Object.keys(args.shape)
+  if (takesAt(entry.command)) keys.push(atArgument.name)
 
   const [, typedKey = '', typedValue = ''] = /^([^:=]+)[:=](.*)$/.exec(typed) ?? []
   const key = keys.includes(typedKey) ? typedKey : readSpanishKey(typedKey, keys)
@@ -58,7 +61,9 @@ async function completeArgument(
     return values.map(({ value, label }) => ({ value: `${typedKey}:${value}`, label }))
   }
 
-  const { values: given } = readArguments(rest, entry.command).given
+  const { values: given, at } = readArguments(rest, entry.command).given
+  if (at !== undefined) given.at = at
+
   const open = positionals.find((name) => !(name in given))
   const values = open === undefined ? [] : await valuesFor(entry, open, typed, ask)
   const names = keys
@@ -66,6 +71,8 @@ async function completeArgument(
     .filter((name) => [name, spellKey(name, ask.language)].some((word) => plain(word).startsWith(plain(typed))))
     .map((name) => {
       const label = `${spellKey(name, ask.language)}:`
+      if (!findArg(args, name)) return { value: label, label, note: atWords[ask.language].description }
+
       const description = text[ask.language].args[name] ?? ''
       return {
         value: label,
@@ -77,7 +84,10 @@ async function completeArgument(
 }
 
 async function valuesFor(entry: Entry, key: string, typed: string, ask: Ask): Promise<Completion[]> {
-  const { options } = describeArg(findArg(entry.command.args, key)!)
+  const schema = findArg(entry.command.args, key)
+  if (!schema) return completeTime(typed, ask.language).map(({ value, label }) => ({ value: `${value} `, label }))
+
+  const { options } = describeArg(schema)
   if (options) {
     return options
       .filter((option) => plain(`${option} ${spellOption(option, ask.language)}`).includes(plain(typed)))

@@ -2,8 +2,11 @@ import { type ArgFacts, describeArg, findArg } from '../args.ts'
 import { type Choice, choices } from '../cards/choices.ts'
 import { plain } from '../cards/plain.ts'
 import type { Entry } from '../catalogue.ts'
+import type { Language } from '../language.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import type { Services } from '../services.ts'
+import { atWords } from './at-texts.ts'
+import { parseLaterTime } from './values/later-time.ts'
 
 /** What Quorum itself can list. */
 export type OwnLists = Pick<Services, 'hosts'> & {
@@ -28,6 +31,7 @@ const itemKinds: ReadonlyMap<string, 'guest' | 'node'> = new Map([
 ])
 const completedKinds = ['guest', 'node', 'storage', 'iso', 'pool', 'tag', 'template', 'job', 'incident', 'command']
 const mostListed = 50
+const mostScheduledFirst = 5
 
 /** Whether the values of an argument are looked up while one types. */
 export const isCompleted = (name: string, { kind }: ArgFacts): boolean =>
@@ -59,6 +63,16 @@ export async function completeValue(
     .map(({ value, label, typed = value }) => ({ value: before + value, label: before + label, typed: before + typed }))
 }
 
+/** Examples for `at:`. What is typed comes first once it is a time, since a chat may select the first choice by itself. */
+export function completeTime(typed: string, language: Language): Choice[] {
+  const own = parseLaterTime(typed) ? [typed.trim()] : []
+  const times = new Set([...own, ...atWords[language].examples])
+  return containing(
+    typed,
+    [...times].map((value) => ({ value, label: value })),
+  )
+}
+
 function containing(typed: string, all: readonly Choice[]): Choice[] {
   const part = plain(typed.trim())
   return all.filter(({ value, label }) => plain(`${value} ${label}`).includes(part))
@@ -81,7 +95,16 @@ async function listHosts({ lists, proxmox }: ValueSources): Promise<Choice[]> {
 }
 
 async function listJobs({ lists, cluster }: ValueSources): Promise<Choice[]> {
-  const jobs = (await lists?.jobs.list(filterFor(cluster))) ?? []
+  if (!lists) return []
+
+  const filter = filterFor(cluster)
+  const [recent, scheduled] = await Promise.all([
+    lists.jobs.list(filter),
+    lists.jobs.list({ ...filter, scheduled: true }),
+  ])
+
+  // A chat shows only the first choices, and neither list may crowd out the other.
+  const jobs = [...scheduled.slice(0, mostScheduledFirst), ...recent, ...scheduled.slice(mostScheduledFirst)]
   return jobs.map(({ id, title }) => ({ value: id, label: `${id} ${title}` }))
 }
 

@@ -2,11 +2,13 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { definitions } from '../../../src/chat/discord/definitions.ts'
+import { hasAtOption } from '../../../src/chat/discord/layout.ts'
 import { formatLine } from '../../../src/chat/discord/line.ts'
 import { SlashSyntax } from '../../../src/chat/discord/syntax.ts'
 import { arg } from '../../../src/core/args.ts'
 import { Catalogue } from '../../../src/core/catalogue.ts'
 import type { Command } from '../../../src/core/command.ts'
+import { takesAt } from '../../../src/core/parsing/at-argument.ts'
 import { commandProblems } from '../../stand-ins/discord/command-rules.ts'
 import { findCommand } from '../../stand-ins/discord/payloads.ts'
 import { fields, list } from '../../stand-ins/slack/fields.ts'
@@ -88,4 +90,24 @@ test('every example is shown with a registered command and its options', () => {
       .split(/ (?!pve\d|web:)(?=[a-z][\w-]*:)/)
     expect(namesOf(path), say).toEqual(expect.arrayContaining(options.map((option) => option.split(':')[0])))
   }
+})
+
+test.each([[['main']], [['main', 'second']]])(
+  'at is the last option and moves no other, with the clusters %j',
+  (names) => {
+    const commands = definitions(catalogue, names).map(fields)
+    expect(commandProblems(commands)).toEqual([])
+    expect(namesOf('vm reboot', commands).slice(-2)).toEqual(['explain', 'at'])
+    expect(namesOf('vm create', commands).slice(-2)).toEqual(['explain', 'at'])
+    expect(namesOf('backup schedule', commands).filter((name) => name === 'at')).toHaveLength(1)
+    for (const path of ['vm list', 'cluster expect', 'snooze']) expect(namesOf(path, commands)).not.toContain('at')
+
+    const withoutRoom = catalogue.entries.filter((entry) => takesAt(entry.command) && !hasAtOption(entry))
+    expect(withoutRoom.map(({ path }) => path)).toEqual(['storage add'])
+  },
+)
+
+test('a line with a time is suggested with the option at, or for /pve where that has no room', () => {
+  expect(suggested('vm reboot web1 hora:sáb 22:00')).toBe('/vm reboot guest:web1 at:sáb 22:00')
+  expect(suggested('storage add nas type:nfs at:02:00')).toBe('/pve line:storage add nas type:nfs at:02:00')
 })
