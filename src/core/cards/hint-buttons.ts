@@ -2,12 +2,13 @@ import type { Conversation } from '../alerts.ts'
 import type { Entry } from '../catalogue.ts'
 import type { DispatchServices } from '../events.ts'
 import { dateButtons } from '../guests/guest-identity.ts'
-import type { Message } from '../message.ts'
+import type { Message, MessageError } from '../message.ts'
 import { chooseCluster } from '../orders/choose-cluster.ts'
 import { placeOf, rightsFor } from '../orders/rights.ts'
 import { readArguments, type Token, tokenize } from '../parsing/parse.ts'
 import type { Words } from '../ports.ts'
 import { fixButtons, type OwnWords, withCommands } from '../refusal.ts'
+import { quote } from '../resolver/write-line.ts'
 import { holds } from '../roles.ts'
 import type { Card } from './outbox.ts'
 
@@ -37,9 +38,11 @@ export async function withHintButtons(
 
   const namedCluster = read && readGivenArguments(read).cluster
 
+  const timed = read ? keepTime(message.error, read, services) : message.error
+
   const commands: string[] = []
   const offers: CommandLine[] = []
-  for (const line of withCommands(message.error, services.catalogue).commands ?? []) {
+  for (const line of withCommands(timed, services.catalogue).commands ?? []) {
     const offer = services.catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))!
     const cluster = await findCluster(readGivenArguments(offer).cluster ?? namedCluster, conversation, services)
     if (!(await canRun(offer.entry, cluster, conversation, services))) continue
@@ -48,7 +51,7 @@ export async function withHintButtons(
     offers.push(offer)
   }
 
-  const error = { ...message.error, commands }
+  const error = { ...timed, commands }
   const [first] = offers
   if (!first) return { message: { ...message, error } }
 
@@ -64,6 +67,24 @@ export async function withHintButtons(
     cluster: offersCluster === undefined ? cluster : undefined,
     seenAtSeconds: needsDate ? await dateButtons(offered, () => services.clusters.get(cluster)) : undefined,
   }
+}
+
+/** A hint that corrects a line with `at:` gets that time too. Its button would otherwise make the change now. */
+function keepTime(error: MessageError, read: CommandLine, { catalogue }: DispatchServices): MessageError {
+  const { at } = readGivenArguments(read)
+  const isAboutTime = error.code.startsWith('at-')
+  if (at === undefined || isAboutTime) return error
+
+  let { hint } = error
+  for (const line of withCommands(error, catalogue).commands ?? []) {
+    const offer = catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))!
+    const lacksTime = offer.entry.file === read.entry.file && readGivenArguments(offer).at === undefined
+    if (!lacksTime) continue
+
+    const written = hint.includes(`\`${line}\``) ? `\`${line}\`` : line
+    hint = hint.replace(written, () => written.replace(line, () => `${line} at:${quote(at)}`))
+  }
+  return { ...error, hint }
 }
 
 const readGivenArguments = ({ entry, rest }: CommandLine) => readArguments(rest, entry.command).given

@@ -4,6 +4,7 @@ import { shortTitle } from '../cards/order-card.ts'
 import type { Answer } from '../command.ts'
 import { fill, type Language } from '../language.ts'
 import { type Abridged, type Action, commandButton, type Message, offerCode } from '../message.ts'
+import { formatDueTime } from '../orders/schedule.ts'
 import type { Preview } from './preview.ts'
 import { resolverTexts } from './texts.ts'
 
@@ -38,13 +39,14 @@ export function offerCard(offers: readonly Offer[], clusterArgument: string, lan
 
   const isSingleChange = offers.length === 1 && only !== undefined && only.kind !== 'answer' && only.reading.isChange
   if (isSingleChange) {
-    const button = commandButton(only.reading.line, only.kind === 'form' ? texts.openForm : texts.run)
+    const { question, says, label } = wordOffer(only, language)
+    const button = commandButton(only.reading.line, only.kind === 'form' ? texts.openForm : label)
     // The title of some plans is a question already.
     const title = shortTitle(only.title).replace(/^¿|\?$/g, '')
     return {
-      title: fill(texts.question, { title }),
+      title: fill(question, { title }),
       state: 'refused',
-      error: { code: offerCode, says: texts.notRun, hint: commands[0]!, commands },
+      error: { code: offerCode, says, hint: commands[0]!, commands },
       actions: [{ ...button, style: 'primary' }],
     }
   }
@@ -58,4 +60,13 @@ export function offerCard(offers: readonly Offer[], clusterArgument: string, lan
     error: { code: offerCode, says: texts.unsure, hint: rows.join('\n'), commands },
     actions: offers.map(buttonOf),
   }
+}
+
+/** The offer of a change for later says when that is. */
+function wordOffer({ order }: Offer, language: Language): { question: string; says: string; label: string } {
+  const texts = resolverTexts[language]
+  if (order.dueAtMs === undefined) return { question: texts.question, says: texts.notRun, label: texts.run }
+
+  const time = formatDueTime(order.dueAtMs, { language, tz: order.tz })
+  return { question: texts.laterQuestion, says: fill(texts.notScheduled, { time }), label: texts.schedule }
 }

@@ -5,15 +5,17 @@ import type { Catalogue, Entry } from '../catalogue.ts'
 import type { Risk } from '../command.ts'
 import { byNeed } from '../help/everyday.ts'
 import type { Language } from '../language.ts'
+import { readsAt, takesAt } from '../parsing/at-argument.ts'
 import { isGrammar } from './lexicon.ts'
 import { leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
 import { emptyInventory, getPhraseIndex } from './phrase-index.ts'
 import { isLoneVerb, isRequested } from './requested.ts'
 import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
 import type { Inventory } from './things.ts'
+import { findTimeOfChange, type TimeOfChange } from './time-of-change.ts'
 import { isVague } from './weights.ts'
 import { isTooLong, isUnknown, type Word } from './words.ts'
-import { writeLine } from './write-line.ts'
+import { quote, writeLine } from './write-line.ts'
 
 /** One thing that a sentence may mean. */
 export interface Reading {
@@ -80,7 +82,34 @@ export function interpret(
   const context = { sentence, lexicon, inventory: names, catalogue, index, areNamesKnown }
 
   const isUnexplained = (word: Word): boolean => isUnknown(word) || ['number', 'pair'].includes(word.thing?.kind ?? '')
-  return { ...decide(context), hasUnknownWords: sentence.words.some(isUnexplained) }
+  const whole = { ...decide(context), hasUnknownWords: sentence.words.some(isUnexplained) }
+
+  const time = findTimeOfChange(sentence)
+  if (!time || isTimeTaken(whole)) return whole
+
+  const rest = readSentence(time.rest, lexicon, names, teamNames)
+  const readings = listReadingsAt(decide({ ...context, sentence: rest }), time)
+  if (readings.length > 0) return { verdict: 'sure', readings, hasUnknownWords: rest.words.some(isUnexplained) }
+
+  // A change that was asked for with a time is never offered for now.
+  const reads = whole.readings.filter(({ isChange }) => !isChange)
+  return reads.length === whole.readings.length ? whole : { ...whole, verdict: 'refrain', readings: reads }
+}
+
+/** Whether the time is an argument of the likeliest change, as in "back up db at 3am", or a part of its note. */
+function isTimeTaken({ readings: [first] }: Decision): boolean {
+  if (!first?.isChange) return false
+
+  const { command } = first.entry
+  return !readsAt(command) || ['when', 'until', 'handoff', 'text'].some((name) => name in command.args.shape)
+}
+
+/** The changes that the sentence asks for without its time, each ordered for that time. */
+function listReadingsAt({ readings }: Decision, { at, isInOtherClause }: TimeOfChange): Reading[] {
+  const canWait = ({ entry }: Reading): boolean => takesAt(entry.command)
+  if (isInOtherClause || !readings[0] || !canWait(readings[0])) return []
+
+  return readings.filter(canWait).map((reading) => ({ ...reading, line: `${reading.line} at:${quote(at)}` }))
 }
 
 function decide(context: MatchContext): Decision {

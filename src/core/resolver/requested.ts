@@ -2,6 +2,7 @@
 import { isGrammar } from './lexicon.ts'
 import { leftOver, type Match, type MatchContext } from './match.ts'
 import type { Sentence } from './sentence.ts'
+import { isLooseTimeWord, postpones } from './time-of-change.ts'
 import { isVague } from './weights.ts'
 import { isUnknown, type Word } from './words.ts'
 
@@ -45,7 +46,9 @@ export function isRequested(match: Match, { sentence, index }: MatchContext): bo
   if (isOnAllGuestsOfNode && keywords.some((word) => word.term === 'vm' && !isPlural(word))) return false
 
   const relatedTerms = index.termsOf(pattern.entry)
-  return leftOver(match, sentence).every((word) => asides.has(word) || canBeLeftOut(word, match, relatedTerms))
+  return leftOver(match, sentence).every((word) =>
+    asides.has(word) ? !postpones(word, sentence) : canBeLeftOut(word, match, relatedTerms),
+  )
 }
 
 /** Whether the verb, or without one the first keyword or quantity, stands where a request can be. */
@@ -79,6 +82,7 @@ function hasUnknownObject({ keywords, used }: Match, { words }: Sentence): boole
 function canBeLeftOut(word: Word, match: Match, relatedTerms: ReadonlySet<string>): boolean {
   const { term, thing, isCorrected } = word
   if (term === 'past' || term === 'later') return relatedTerms.has(term)
+  if (isLooseTimeWord(word)) return relatedTerms.has(term) && !isUnknown(word)
   if (isCorrected) return true
   if (viewingTerms.includes(term)) return isQuestion(match)
 

@@ -23,7 +23,7 @@ export function writeLine({ path, command }: Entry, values: Readonly<Record<stri
 }
 
 /** A line is shown as code, which a backtick would end. */
-function quote(value: string): string {
+export function quote(value: string): string {
   const shown = value.replaceAll('`', "'")
   return /[\s"'“”‘’«»]/.test(shown) ? `"${shown.replaceAll('"', "'")}"` : shown
 }

@@ -90,9 +90,6 @@ test.each([
 
 test.each([
   'restart web, not db',
-  'restart web at 3am',
-  'reboot web in 10 minutes',
-  'reboot web tomorrow',
   'if web is down, restart it',
   'i restarted web',
   'i shut down web',
