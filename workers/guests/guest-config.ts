@@ -3,7 +3,7 @@ import { ConfigChange, hasChange, paramsOfChanges } from '../../src/cluster/gues
 import { isCloudInitKey } from '../../src/cluster/guests/create/cloud-init.ts'
 import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { configNeeds, GuestId, guestButton, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { configNeeds, GuestId, locateGuest, lockGuest, rebootButtons } from '../../src/cluster/guests/guest-job.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findGuest } from '../../src/core/guests/find.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -64,7 +64,7 @@ export default defineWorker({
           name: setting.label,
           value: say(isPending(setting) ? 'pending' : 'live', { change: `${setting.before} → ${setting.after}` }),
         })),
-        actions: changes.some(isPending) ? [guestButton('vm reboot', guest.vmid, words)] : [],
+        actions: changes.some(isPending) ? rebootButtons(guest.vmid, words) : [],
       }
     })
   },

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { describeGuestNow, GuestId, guestButton, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { describeGuestNow, GuestId, locateGuest, lockGuest, rebootButtons } from '../../src/cluster/guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/nodes/root-login.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -58,7 +58,7 @@ export default defineWorker({
       const pendingChanges = await proxmox.pendingChanges(guest)
       if (!pendingChanges.some((pending) => pending.key === key)) return { values }
 
-      return { values, warnings: [say('pending', values)], actions: [guestButton('vm reboot', guest.vmid, words)] }
+      return { values, warnings: [say('pending', values)], actions: rebootButtons(guest.vmid, words) }
     })
   },
   leftovers: describeGuestNow,

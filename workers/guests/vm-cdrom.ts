@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
+import { rebootButtons } from '../../src/cluster/guests/guest-job.ts'
 import { bootOrderWith, discIn, isMissingFromBootOrder, noDisc } from '../../src/cluster/storage/cdrom.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
@@ -72,7 +73,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, job, step, change, say }) {
+  async run({ payload, proxmox, job, step, change, say, words }) {
     const { vmid, name, drive, was: oldDisc, to: newDisc, addsToBootOrder } = payload
 
     const describeDisc = (disc: string | undefined) => {
@@ -125,6 +126,7 @@ export default defineWorker({
           ...optionalField(say('bootOrder'), isBootOrderPending && say('afterStart')),
         ],
         warnings: pendingKeys.includes(drive) ? [say('waits', { vmid })] : [],
+        actions: pendingKeys.includes(drive) ? rebootButtons(vmid, words) : [],
       }
     })
   },

@@ -7,7 +7,7 @@ import type { JobRequest } from '../../core/worker.ts'
 import type { GuestConfig, Params } from '../../proxmox/port.ts'
 import { type GuestFacts, guestTitle } from './guest.ts'
 import { type GuestPlan, runOnGuest, type WithWords } from './guest-command.ts'
-import { type GuestId, guestButton, toGuestId } from './guest-job.ts'
+import { type GuestId, rebootButtons, toGuestId } from './guest-job.ts'
 
 /** The change of one key in the configuration of a guest. */
 export const ConfigChange = z.object({
@@ -58,7 +58,7 @@ export async function planConfigChanges(
     const pending = await context.proxmox.pendingChanges(guest, { signal: context.signal })
     const isPending = pending.some(({ key }) => wanted.some((change) => change.key === key))
     const title = fill(words.guests[isPending ? 'alreadyPending' : 'alreadySet'], { guest: guestTitle(guest) })
-    return answer({ title, state: 'ok', actions: isPending ? [guestButton('vm reboot', guest.vmid, words)] : [] })
+    return answer({ title, state: 'ok', actions: isPending ? rebootButtons(guest.vmid, words) : [] })
   }
 
   const job = worker.job({ ...toGuestId(guest), digest: config.digest, changes })
