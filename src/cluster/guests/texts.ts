@@ -45,6 +45,7 @@ export const guestsEn = {
     keepWeek: 'Keep 7 more days',
     keepForever: 'Keep without expiry',
   },
+  rebootTonight: 'Reboot tonight',
   buttons: {
     'vm start': 'Start',
     'vm shutdown': 'Shut down',
@@ -139,6 +140,7 @@ export const guestsEs: Same<typeof guestsEn> = {
     keepWeek: 'Conservar 7 días más',
     keepForever: 'Conservar sin vencimiento',
   },
+  rebootTonight: 'Reiniciar esta noche',
   buttons: {
     'vm start': 'Iniciar',
     'vm shutdown': 'Apagar',

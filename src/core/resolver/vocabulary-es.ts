@@ -49,7 +49,7 @@ export const spanish: Vocabulary = {
     if: `si, quizas, quiza, tal vez, a lo mejor, supongamos, imagina, en caso, que pasa si, que pasaria, pasaria, deberia,
       deberiamos, debo, conviene, es seguro, seria, puedo, se puede, pensando, ojala, capaz, acaso, peligroso, riesgoso`,
     later: `manana, luego, mas tarde, esta noche, pronto, proxima semana, proximo mes, semana que viene, fin de semana, voy a,
-      va a, van a, pienso, planeo, algun dia, al rato`,
+      va a, van a, pienso, planeo, algun dia, al rato, en un rato, en un momento`,
     past: `ayer, anoche, anteayer, antier, fue, fueron, estaba, estuvo, hubo, habia, hizo, hice, hicieron, hicimos, hiciste, dijo,
       madrugada, semana pasada, esta manana, hace rato, recien, acabo de, acaba de, detuvo, puso, alguien, ultima vez, recientes, han`,
     howto: `como, como se, como puedo, como hago para, como le hago para, como le hago, cual es el comando, que comando,
