@@ -20,6 +20,7 @@ import type { ClassKeys } from '../classroom/admission.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { withCourse, withJoining } from '../classroom/web-ports.ts'
 import { explainer } from '../explain-error.ts'
+import { openPower } from '../power.ts'
 import { type Runtime, words } from '../runtime.ts'
 import { describeChannels, type Readers, withCompletionCache } from './channels.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
@@ -111,13 +112,25 @@ function portsOf({
     listClusters: (identity, channel) => overviews.list(identity, `web:${channel}`),
     labControl: environment.labControl,
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
-    labWasReset: (locales) => closeAll(incidents, words[spoken(...locales) ?? 'en'].say.labReset),
+    async labWasReset(locales) {
+      await closeShutdowns(runtime)
+      await closeAll(incidents, words[spoken(...locales) ?? 'en'].say.labReset)
+    },
     signIn: config.chat.web!.signIn,
     sessions: openSignIn(runtime, ends),
     publicUrl: config.http.publicUrl,
     newId: () => randomUUID().replaceAll('-', '').slice(0, 20),
     explain: explainer(config),
     report: runtime.report,
+  }
+}
+
+/** A lab that was reset runs, and has none of the guests that a shutdown before it stopped. */
+async function closeShutdowns(runtime: Runtime): Promise<void> {
+  const power = openPower(runtime)
+  for (const { name } of runtime.config.clusters) {
+    const record = await power.readShutdown(name)
+    if (record) await power.saveShutdown(name, { ...record, phase: 'started' })
   }
 }
 
