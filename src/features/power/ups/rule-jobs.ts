@@ -68,7 +68,7 @@ export class RuleJobs {
     const job = this.#createJob(outage, order)
 
     if (!(await runs.record(job.id))) {
-      await this.#auditOnce(job)
+      await this.#auditOnce(job, order)
       const message = { title: job.title, state: 'queued', fields: job.shows } as const
       await outbox.put(jobCard({ ...job, createdAt: order.atMs }, CardStage.queued, message))
     }
@@ -77,13 +77,14 @@ export class RuleJobs {
     await enqueue(job)
   }
 
-  async #auditOnce(job: OrderedJob): Promise<void> {
+  async #auditOnce(job: OrderedJob, { kind }: RuleOrder): Promise<void> {
     const { audit, trail, hash } = this.#options
-    const { id, requester: who, target, cluster, card, path, line, title, shows } = job
+    const { id, requester: who, target, cluster, card, path, line, language, shows } = job
 
     const { records } = await trail.since(job.askedAt, searchedAuditEntries)
     if (records.some((record) => record.kind === 'ordered' && record.job === id)) return
 
+    const title = fill(upsTexts[language].jobs[kind].plan, { cluster })
     const plan = { title, hash: hash(job.payload), fields: shows }
     await audit({ kind: 'ordered', who, target, cluster, card, path, line, plan, job: id })
   }

@@ -94,8 +94,16 @@ const en = {
     cancelJob: 'Cancel the job',
   },
   jobs: {
-    shutdown: { title: 'Shutting down {cluster}', reason: 'Power failure. {battery}' },
-    start: { title: 'Starting {cluster}', reason: 'The power is stable again.' },
+    shutdown: {
+      plan: 'Shut down {cluster} in a power failure',
+      title: 'Shutting down {cluster}',
+      reason: 'Power failure. {battery}',
+    },
+    start: {
+      plan: 'Start {cluster} after a power failure',
+      title: 'Starting {cluster}',
+      reason: 'The power is stable again.',
+    },
     reason: 'Reason',
   },
 }
@@ -196,8 +204,16 @@ export const upsTexts: Bilingual<typeof en> = {
       cancelJob: 'Cancelar el trabajo',
     },
     jobs: {
-      shutdown: { title: 'Apagando {cluster}', reason: 'Corte de energía. {battery}' },
-      start: { title: 'Iniciando {cluster}', reason: 'La energía vuelve a ser estable.' },
+      shutdown: {
+        plan: 'Apagar {cluster} por un corte de energía',
+        title: 'Apagando {cluster}',
+        reason: 'Corte de energía. {battery}',
+      },
+      start: {
+        plan: 'Iniciar {cluster} tras un corte de energía',
+        title: 'Iniciando {cluster}',
+        reason: 'La energía vuelve a ser estable.',
+      },
       reason: 'Motivo',
     },
   },

@@ -9,6 +9,8 @@ const closers: (() => Promise<unknown>)[] = []
 
 beforeEach(async () => {
   installation = await TestInstallation.start({ speed: 30 })
+  // The lab can power its nodes on.
+  installation.isLab = true
 })
 
 afterEach(async () => {
@@ -93,7 +95,7 @@ describe('a power failure', () => {
     expect(start.message).toMatchObject({ state: 'ok', request: { by: 'UPS' } })
 
     expect(await ask(chat, 'job list')).toContain('"UPS"')
-    expect(await ask(chat, 'recap')).toMatch(/UPS XX/)
+    expect(await ask(chat, 'recap')).toMatch(/UPS ran .*Shut down main in a power failure.*UPS ran .*Start main/)
   })
 
   it("is read from NUT's real server: a dead driver holds the countdown, and a living one ends in the shutdown", async () => {
@@ -112,6 +114,7 @@ describe('a power failure', () => {
     expect(await findJob()).toBeUndefined()
 
     await nut.startDriver()
+    await until(async () => (await nut.ask('GET VAR ups battery.runtime')).startsWith('VAR'), 'the data of the driver')
     await nut.set({ 'battery.runtime': '500', 'ups.status': 'OB LB' })
     const job = await until(findJob, 'the shutdown')
     expect(job.message.request).toEqual({ by: 'UPS', line: 'cluster shutdown' })
