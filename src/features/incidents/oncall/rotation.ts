@@ -1,6 +1,6 @@
 import type { OncallPlan, Turns } from '../../../cluster/access/oncall-plan.ts'
+import { fromWallClock, minuteOfDay, toWallClock } from '../../../core/parsing/values/wall-clock.ts'
 import type { Swap } from './oncall.ts'
-import { fromWallClock, minuteOfDay, toWallClock } from './wall-clock.ts'
 
 const minuteMs = 60_000
 const dayMs = 24 * 60 * minuteMs
