@@ -34,7 +34,10 @@ export function decideOnBattery(outage: Outage, facts: Facts): Stage {
 function findObstacle({ order, abortedBy, tryCount }: Outage, facts: Facts): Stage | undefined {
   if (order && !order.end) return 'shutting-down'
   if (facts.runningJob === 'shutdown') return 'person-shuts-down'
-  if (isClusterDown(facts)) return 'down'
+
+  // A job that has failed at the nodes may have left one running, which without quorum the watcher does not count as seen.
+  const hasFailed = tryCount > 0 && order?.end?.state === 'failed'
+  if (isClusterDown(facts) && !hasFailed) return 'down'
   if (abortedBy !== undefined) return 'aborted'
   return tryCount >= shutdownTriesAllowed ? 'shutdown-failed' : undefined
 }

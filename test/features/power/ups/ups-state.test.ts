@@ -83,6 +83,10 @@ describe('the UPS rule on battery', () => {
     expect(failure.outage?.notices).toHaveProperty('shutdown-failed')
   })
 
+  it('repeats a shutdown that has failed at the nodes', () => {
+    expect(shuttingDown().endsJob('failed', 'down').reads('critical', 14).orders).toEqual(['shutdown', 'shutdown'])
+  })
+
   it('continues at once a shutdown that ended because the mains were back', () => {
     const failure = shuttingDown().reads('mains').endsJob('warning', 'stopping').reads('mains', 30)
     expect(failure.reads('critical', 4).orders).toEqual(['shutdown', 'shutdown'])
