@@ -123,12 +123,13 @@ export function announceDueStart(job: OrderedJob, outbox: Outbox): Promise<void>
 }
 
 /** Notifies the requester of the result that the card of their job shows. */
-export async function notifyOfResult(job: OrderedJob, { title, state, error }: Message, outbox: Outbox): Promise<void> {
+export async function notifyOfResult(job: OrderedJob, result: Message, outbox: Outbox): Promise<void> {
+  const { title, state, error } = result
   const message: Message = { title, state }
   if (state === 'failed') message.title = fill(texts[job.language].failed, { title })
   if (error) message.text = error.says
 
-  await showDueNote(job, message, CardStage.final, outbox)
+  await showDueNote(job, { ...message, text: message.text ?? result.text ?? '' }, CardStage.final, outbox)
 
   const newestCard = job.dueAtMs === undefined ? job.card : dueNoteOf(job)
   const notification = { reason: `ended-${job.run ?? 0}`, people: [job.requester], message }

@@ -59,7 +59,15 @@ export function describeQueuedJob(job: OrderedJob, { actions }: Words, nowMs: nu
 }
 
 /** Refusals that describe a state which may be over by the time of an order. */
-const presentStateCodes = ['must-be-stopped', 'not-running', 'already-running', 'guest-locked', 'node-offline']
+const presentStateCodes = [
+  'must-be-stopped',
+  'is-running',
+  'is-paused',
+  'not-running',
+  'already-running',
+  'guest-locked',
+  'node-offline',
+]
 
 /** Tells somebody who is refused for the present state of the cluster why the time in their line makes no difference. */
 export function explainPresentRefusal(order: Order, code: string): string | undefined {

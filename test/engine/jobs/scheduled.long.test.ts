@@ -1,0 +1,182 @@
+import { join } from 'node:path'
+import { Command } from 'commander'
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
+import * as backup from '../../../src/app/cli/backup.ts'
+import * as restore from '../../../src/app/cli/restore.ts'
+import type { Message } from '../../../src/core/message.ts'
+import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
+import { startBoth } from '../../fixtures/bot-and-worker.ts'
+import { Chat, TestInstallation } from '../../fixtures/test-installation.ts'
+
+type Env = Record<string, string>
+
+const hourMs = 3600_000
+const realNow = Date.now
+
+let installation: TestInstallation
+let running: Awaited<ReturnType<typeof startBoth>> | undefined
+/** How far Quorum's clock is ahead. It is set only while Quorum is stopped. */
+let aheadMs = 0
+let machineCount = 0
+
+beforeAll(async () => {
+  Date.now = () => realNow() + aheadMs
+  installation = await TestInstallation.start({ speed: 100 })
+})
+afterEach(async () => {
+  await stop()
+  aheadMs = 0
+  vi.unstubAllEnvs()
+  vi.restoreAllMocks()
+})
+afterAll(async () => {
+  await installation.close()
+  Date.now = realNow
+})
+
+async function stop(): Promise<void> {
+  await running?.close()
+  running = undefined
+}
+
+async function restart(env: Env, { afterMs = 0 } = {}): Promise<Chat> {
+  await stop()
+  aheadMs += afterMs
+  running = await startBoth({ ...env, LOG_LEVEL: 'silent' })
+  return new Chat(running.web)
+}
+
+function newMachine(env: Env): Env {
+  machineCount += 1
+  const dataDir = join(installation.folder, `machine${machineCount}`)
+  return { ...env, QUORUM_DATA: dataDir, REDIS_URL: `${env.REDIS_URL}?db=${machineCount}` }
+}
+
+async function runProgram({ configure }: typeof backup, env: Env, file: string): Promise<void> {
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
+  vi.spyOn(console, 'log').mockImplementation(() => {})
+
+  const command = new Command().argument('[file]')
+  configure(command)
+  await command.parseAsync(['--language', 'en', join(installation.folder, file)], { from: 'user' })
+}
+
+const addVm = (vmid: number, name: string) =>
+  addGuest(installation.sim.cluster, { vmid, name, node: 'pve1', state: 'running', keys: { agent: '1' } })
+
+const countTasks = (type: string, vmid: number): number =>
+  installation.sim.cluster.nodes
+    .flatMap(({ tasks }) => tasks)
+    .filter((task) => task.type === type && task.id === String(vmid)).length
+
+/** Types a line, confirms it if it asks, and returns the card of its job. Each line needs a channel of its own. */
+async function order(chat: Chat, line: string, channel: string) {
+  await chat.say('admin', line, channel)
+  const first = await chat.card(({ state }) => state !== 'running', line, channel)
+  if (first.message.state === 'waiting') await chat.click('admin', first.id, 'confirm')
+  return chat.card(({ job }) => job !== undefined, `the job of ${line}`, channel)
+}
+
+const isResult = ({ state, job }: Message): boolean => job !== undefined && ['ok', 'warning', 'failed'].includes(state)
+const readResult = async (chat: Chat, channel: string) => (await chat.card(isResult, 'the result', channel)).message
+
+test('a scheduled job survives a restart, a backup and a restore on a new machine, and runs once', async () => {
+  addVm(701, 'moved')
+  const env = await installation.environment('moved')
+  const scheduled = await order(await restart(env), 'vm reboot moved at:in 40d', 'job')
+  expect(scheduled.message.title).toBe('Scheduled: Reboot VM 701 (moved)')
+
+  await restart(env)
+  await runProgram(backup, env, 'moved.gz')
+  await stop()
+  const machine = newMachine(env)
+  await runProgram(restore, machine, 'moved.gz')
+
+  const early = await restart(machine)
+  await early.say('admin', 'job list', 'list')
+  const list = await early.card(({ table }) => table !== undefined, 'the list', 'list')
+  expect(list.message.title).toContain('1 scheduled')
+  expect(list.message.table?.rows[0]?.[2]).toContain('scheduled for')
+  expect(countTasks('qmreboot', 701)).toBe(0)
+
+  const chat = await restart(machine, { afterMs: 40 * 24 * hourMs })
+  expect(await readResult(chat, 'job')).toMatchObject({ state: 'ok', job: scheduled.message.job })
+  await chat.card(({ state, text = '' }) => state === 'ok' && text.includes('was scheduled'), 'the new message', 'job')
+  expect(countTasks('qmreboot', 701)).toBe(1)
+})
+
+test('a backup from before its run does not run a job again, on its own machine or on a new one', async () => {
+  addVm(702, 'twice')
+  const env = await installation.environment('twice')
+  const bot = await installation.bot('twice')
+  await order(bot, 'vm reboot twice at:in 3s', 'job')
+  await runProgram(backup, env, 'twice.gz')
+  await bot.close()
+  expect((await readResult(await restart(env), 'job')).state).toBe('ok')
+  await stop()
+
+  const sameFolder = { ...newMachine(env), QUORUM_DATA: env.QUORUM_DATA! }
+  for (const machine of [newMachine(env), sameFolder]) {
+    await runProgram(restore, machine, 'twice.gz')
+    await readResult(await restart(machine), 'job')
+    await stop()
+    expect(countTasks('qmreboot', 702)).toBe(1)
+  }
+})
+
+test('a job whose time passed two days ago asks, and the answer runs it', async () => {
+  addVm(703, 'late')
+  const env = await installation.environment('late')
+  await order(await restart(env), 'vm reboot late at:in 2h', 'job')
+
+  const chat = await restart(env, { afterMs: 50 * hourMs })
+  const question = await chat.card(({ state }) => state === 'waiting', 'the question', 'job')
+  expect(question.message.text).toContain('could not start within 30 minutes')
+  expect(countTasks('qmreboot', 703)).toBe(0)
+
+  await chat.click('admin', question.id, 'confirm')
+  await chat.card(({ state }, { id }) => state === 'ok' && id === question.id, 'the reboot', 'job')
+  expect(countTasks('qmreboot', 703)).toBe(1)
+})
+
+test('a shutdown for the night and a start for the morning both run, also after a snapshot', async () => {
+  addVm(704, 'nightly')
+  const env = await installation.environment('nightly')
+  const evening = await restart(env)
+  await order(evening, 'vm shutdown nightly at:in 2h', 'night')
+  const start = await order(evening, 'vm start nightly at:in 10h', 'morning')
+  expect(JSON.stringify(start.message.fields)).toContain('nightly is running now')
+  await order(evening, 'vm snapshot nightly between', 'snapshot')
+  expect((await readResult(evening, 'snapshot')).state).toBe('ok')
+
+  expect((await readResult(await restart(env, { afterMs: 2 * hourMs }), 'night')).state).toBe('ok')
+  expect((await readResult(await restart(env, { afterMs: 8 * hourMs }), 'morning')).state).toBe('ok')
+  expect([countTasks('qmshutdown', 704), countTasks('qmstart', 704)]).toEqual([1, 1])
+})
+
+test('a job leaves alone the successor of its guest, and a requester who has lost the role runs nothing', async () => {
+  addVm(705, 'kept')
+  const env = await installation.environment('gone')
+  const before = await restart(env)
+  await order(before, 'vm create old vmid:706', 'create')
+  await readResult(before, 'create')
+  await order(before, 'vm start old at:in 2h', 'replaced')
+  await order(before, 'vm reboot kept at:in 4h', 'role')
+
+  await before.say('admin', 'vm delete old', 'delete')
+  const question = await before.card(({ state }) => state === 'waiting', 'the confirmation', 'delete')
+  await before.click('admin', question.id, 'confirm')
+  await before.card(({ actions }) => actions?.[0]?.id === 'approve', 'the approval', 'delete')
+  await before.click('operator', question.id, 'approve')
+  await readResult(before, 'delete')
+  await order(before, 'vm create old vmid:706', 'again')
+  await readResult(before, 'again')
+
+  const replaced = await readResult(await restart(env, { afterMs: 2 * hourMs }), 'replaced')
+  expect(replaced.error?.code).toBe('another-guest')
+
+  await installation.environment('gone', { roles: [{ role: 'admin', who: ['web:operator'] }] })
+  const demoted = await readResult(await restart(env, { afterMs: 2 * hourMs }), 'role')
+  expect(demoted.error?.code).toBe('not-allowed')
+  expect([countTasks('qmstart', 706), countTasks('qmreboot', 705)]).toEqual([0, 0])
+})
