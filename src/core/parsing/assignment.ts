@@ -42,7 +42,7 @@ const isOption = ({ text, quoted }: Token): boolean => !quoted && optionPattern.
 
 const pairPattern = /^([a-záéíóú][\wáéíóúñ-]*)\p{Cf}*[:=]([\s\S]*)$/iu
 /** In `almacenamiento:iso/a.iso`, the Spanish word is the name of a storage. */
-const volumePattern = /^[^:]+:(?:iso|vztmpl|backup|import|snippets|\d+)\//
+const volumePattern = /^[^:]+:(?:iso|vztmpl|backup|import|snippets|\d{3,})\//
 
 /** One line's arguments while they are read. A fault is noted and reading goes on, so that all faults are found. */
 export class Assignment {

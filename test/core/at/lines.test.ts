@@ -23,6 +23,7 @@ test.each([
   ['vm reiniciar web1 hora:en 90 minutos', 'en 90 minutos'],
   ['vm reiniciar a-las:6 de la tarde web1', '6 de la tarde'],
   ['vm reiniciar web1 cuando:esta noche', 'esta noche'],
+  ['vm reiniciar web1 hora:28/12 18:00', '28/12 18:00'],
   ['vm reboot web1 at:next week', 'next week'],
 ])('%j has the time %j', (line, at) => expect(read(line)).toEqual({ at, values: { guest: 'web1' } }))
 
