@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { replan } from '../../src/core/orders/replan.ts'
+import { until } from '../until.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
@@ -30,6 +31,18 @@ test('no example that is scheduled asks again on a cluster that nobody has chang
   harness.services.now = Date.now
   expect(asking).toEqual([])
 }, 120_000)
+
+test('a new guest goes to the node on its card although another has more free memory by then', async () => {
+  await harness.say('vm create placed at:in 2h', 'admin')
+  const job = harness.enqueued.at(-1)!
+  await harness.machine(791, 'hungry', { node: job.node, running: true, config: { memory: 4096 } })
+  await until(async () => {
+    await harness.say('vm create other', 'admin')
+    return harness.enqueued.at(-1)!.node !== job.node
+  }, 'another node to be preferred')
+
+  expect(await replan(job, harness.services, async () => {})).toMatchObject({ kind: 'go', job: { node: job.node } })
+})
 
 test('a command that is refused for the present state says that its time makes no difference', async () => {
   await harness.machine(790, 'busy', { running: true })

@@ -3,6 +3,7 @@ import { showChange } from '../cards/order-card.ts'
 import { CardStage } from '../cards/outbox.ts'
 import { describeRequest } from '../cards/request.ts'
 import type { RunPlan } from '../command.ts'
+import { Refused } from '../errors.ts'
 import type { DispatchServices } from '../events.ts'
 import { fill } from '../language.ts'
 import { moment } from '../time.ts'
@@ -10,7 +11,7 @@ import { hashEssentials, isAgreedPlan } from './agreed-plan.ts'
 import { approvalsNeeded, askToConfirm, mayDecideAlone } from './approvals.ts'
 import { notifyOfDueQuestion } from './notify.ts'
 import type { Order, OrderedJob } from './order.ts'
-import { auditOrder } from './planning.ts'
+import { auditOrder, planOrder } from './planning.ts'
 import { formatDueTime, isLate, maxLateMinutes } from './schedule.ts'
 import { scheduleTexts } from './schedule-texts.ts'
 
@@ -41,6 +42,25 @@ export function findObstacle(
   const lacksApprovals = approvalsNeeded(job, plan, services) > job.approvedBy.length
   const isDecidedAlone = job.isConfirmed && mayDecideAlone(job, services)
   return lacksApprovals && !isDecidedAlone ? 'approvals' : undefined
+}
+
+/**
+ * A new guest goes to the node with the most free memory, which changes by itself. This plans a job for the node that its card
+ * names. Undefined if the person chose the node, or if that node has a refusal or a new warning by now.
+ */
+export async function planOnAgreedNode(job: DueJob, services: DispatchServices): Promise<RunPlan | undefined> {
+  const { args } = services.catalogue.commandAt(job.path)
+  const createsGuest = services.catalogue.worker(job.worker)?.hasActed !== undefined
+  if (!createsGuest || !('node' in args.shape) || job.values.node !== undefined) return undefined
+
+  const plan = await planOrder({ ...job, values: { ...job.values, node: job.node } }, services).catch((error) => {
+    if (error instanceof Refused) return undefined
+    throw error
+  })
+  if (plan?.kind !== 'run') return undefined
+
+  const hasNewWarning = plan.warnings.some((warning) => !job.shows.some(({ value }) => value === warning))
+  return hasNewWarning ? undefined : plan
 }
 
 /** The question gets a card of its own, because nobody looks at one from days ago. */

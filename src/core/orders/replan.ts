@@ -6,7 +6,16 @@ import { guestsOfJob, pinGuest } from '../guests/order-guests.ts'
 import type { Jobs } from '../services.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
 import { askToConfirm } from './approvals.ts'
-import { askWhenDue, type DueJob, findObstacle, hasAsked, hasDueTime, pointToQuestion, type RunHistory } from './due.ts'
+import {
+  askWhenDue,
+  type DueJob,
+  findObstacle,
+  hasAsked,
+  hasDueTime,
+  planOnAgreedNode,
+  pointToQuestion,
+  type RunHistory,
+} from './due.ts'
 import { startJob } from './execute.ts'
 import { notifyOfChangedPlan } from './notify.ts'
 import type { Order, OrderedJob } from './order.ts'
@@ -55,6 +64,11 @@ export async function replan(
   if (hasDueTime(job)) {
     const obstacle = findObstacle(job, plan, history, services)
     if (!obstacle) return { kind: 'go', job: await dateDueJob(job, plan, services) }
+
+    const onAgreedNode = obstacle === 'changed' ? await planOnAgreedNode(job, services) : undefined
+    if (onAgreedNode && !findObstacle(job, onAgreedNode, history, services)) {
+      return { kind: 'go', job: await dateDueJob(job, onAgreedNode, services) }
+    }
 
     await mayGoOn()
     await askWhenDue(job, { order: nextOrder, plan, obstacle }, services)
