@@ -22,11 +22,11 @@ const en = {
     title: 'Start cluster {cluster}',
     running: 'Starting cluster {cluster}',
     nodes: 'Power',
-    redfish: 'BMC',
-    webhook: 'webhook',
-    lab: 'simulator',
-    wake: 'Wake-on-LAN',
-    person: 'Wake-on-LAN or by hand',
+    'by-redfish': 'BMC',
+    'by-webhook': 'webhook',
+    'by-lab': 'simulator',
+    'by-wake': 'Wake-on-LAN',
+    'by-person': 'Wake-on-LAN or by hand',
     guests: 'Start order',
     later: 'It undoes the cluster shutdown that has run by then. Without one, it changes nothing.',
     limit: 'Once there is quorum, it waits {minutes} minutes for the other nodes and then goes on without them.',
@@ -52,23 +52,23 @@ export default defineCommand({
   aliases: { es: ['encender', 'iniciar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster],
+  needs: [reads.cluster, reads.nodes],
   workers: [clusterStart],
   args: z.object({}),
   text: {
     en,
     es: {
-      summary: 'Encender el clúster y dejarlo como estaba antes de cluster shutdown',
+      summary: 'Encender el clúster y dejarlo como estaba antes de su apagado',
       args: {},
       words: {
         title: 'Encender el clúster {cluster}',
         running: 'Encendiendo el clúster {cluster}',
         nodes: 'Encendido',
-        redfish: 'BMC',
-        webhook: 'webhook',
-        lab: 'simulador',
-        wake: 'Wake-on-LAN',
-        person: 'Wake-on-LAN o a mano',
+        'by-redfish': 'BMC',
+        'by-webhook': 'webhook',
+        'by-lab': 'simulador',
+        'by-wake': 'Wake-on-LAN',
+        'by-person': 'Wake-on-LAN o a mano',
         guests: 'Orden de inicio',
         later: 'Deshace el apagado del clúster que haya ocurrido hasta entonces. Si no hay uno, no cambia nada.',
         limit: 'Cuando hay quórum, espera {minutes} minutos a los demás nodos y después sigue sin ellos.',
@@ -131,7 +131,7 @@ export default defineCommand({
 
 function describeRecord({ nodes, guests }: ShutdownRecord, { say, services, asker }: Context): Field[] {
   const shutDown = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)
-  const withMeans = shutDown.map(({ name }) => `${name} (${say(services.drills.means(name).restore)})`)
+  const withMeans = shutDown.map(({ name }) => `${name} (${say(`by-${services.drills.means(name).restore}`)})`)
   const guestNames = listNames(groupByStartOrder(guests).flat(), services.words[asker.language])
 
   return [...optionalField(say('nodes'), withMeans.join(', ')), ...optionalField(say('guests'), guestNames)]
