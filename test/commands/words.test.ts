@@ -114,6 +114,8 @@ const rooms: Record<string, string[]> = {
     'src/cluster/nodes/membership/start-join',
   ],
   'workers/guests/vm-clone': ['src/cluster/guests/create/clone-guest'],
+  'workers/cluster/cluster-start': filesBelow('src/features/power/start'),
+  'workers/nodes/node-wake': ['src/cluster/nodes/power-device'],
   'workers/drills/drill': [...filesBelow('src/features/drills'), 'src/cluster/ceph/loss'],
 }
 
@@ -188,6 +190,6 @@ test('Spanish is that of Latin America: tú, clúster, nodo, máquina', () => {
   const foreign = /\b(?:vosotros|ordenador|usted|vos|clusters?|hacé|escribí|habéis|podéis)\b/i
   // What stands in braces, before a colon, in backticks or quotes is typed or clicked and not said; so are our commands.
   const typed =
-    /\{\w+\}|→ Cluster\b|Cluster Name|pve-cluster|\bcluster (?:create|expect|join|info|remove)\b|\w+:|`[^`]*`|«[^»]*»/g
+    /\{\w+\}|→ Cluster\b|Cluster Name|pve-cluster|\bcluster (?:create|expect|join|info|remove|shutdown|start)\b|\w+:|`[^`]*`|«[^»]*»/g
   expect(all.filter((text) => foreign.test(text.replace(typed, '')))).toEqual([])
 })
