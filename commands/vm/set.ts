@@ -40,6 +40,7 @@ export default defineCommand({
         protection: 'Protect from deletion',
         user: 'cloud-init user',
         key: 'cloud-init: all SSH keys',
+        startup: 'Start order: 2, order=2,up=30,down=60, or none',
       },
       words: {
         title: 'Change {guest}',
@@ -57,6 +58,7 @@ export default defineCommand({
         protection: 'Protection',
         user: 'User',
         key: 'SSH key',
+        startup: 'Start order',
         lessMemory: 'A running container loses the memory at once: processes that use it are killed.',
       },
       refusals: {
@@ -65,6 +67,14 @@ export default defineCommand({
           hint: 'node list',
         },
         'unknown-boot-device': { says: 'The VM has no device {given}. It has: {devices}.', hint: 'vm show {vmid}' },
+        'bad-startup': {
+          says: '"{given}" is not a start order. Write startup:2, startup:order=2,up=30,down=60 or startup:none. up is the seconds until the next guest starts, and down the seconds to shut down. Numbers go from 0 to 99999.',
+          hint: 'help vm set',
+        },
+        'startup-outside-pools': {
+          says: 'The start order also delays guests outside your pools. Ask somebody whose role is not limited to pools.',
+          hint: 'help vm set',
+        },
       },
     },
     es: {
@@ -83,6 +93,7 @@ export default defineCommand({
         protection: 'Proteger contra eliminación',
         user: 'Usuario de cloud-init',
         key: 'cloud-init: todas las claves SSH',
+        startup: 'Orden de inicio: 2, orden=2,up=30,down=60 o ninguno',
       },
       words: {
         title: 'Cambiar {guest}',
@@ -100,6 +111,7 @@ export default defineCommand({
         protection: 'Protección',
         user: 'Usuario',
         key: 'Clave SSH',
+        startup: 'Orden de inicio',
         lessMemory:
           'Un contenedor en ejecución pierde la memoria de inmediato: pueden terminarse los procesos que la usan.',
       },
@@ -111,6 +123,14 @@ export default defineCommand({
         'unknown-boot-device': {
           says: 'La VM no tiene el dispositivo {given}. Tiene: {devices}.',
           hint: 'vm show {vmid}',
+        },
+        'bad-startup': {
+          says: '«{given}» no es un orden de inicio. Escribe un número, orden=2,up=30,down=60 o ninguno. up son los segundos hasta que inicia el siguiente guest, y down los segundos para apagarse. Los números van de 0 a 99999.',
+          hint: 'help vm set',
+        },
+        'startup-outside-pools': {
+          says: 'El orden de inicio también retrasa guests fuera de tus pools. Pídeselo a alguien cuyo rol no esté limitado a pools.',
+          hint: 'help vm set',
         },
       },
     },
@@ -125,6 +145,9 @@ export default defineCommand({
       ['(|make|set|enable) {guest} start on boot', 'onboot:true'],
       ['start {guest} automatically', 'onboot:true'],
       ['disable autostart of {guest}', 'onboot:false'],
+      ['(|set|change) the (start|startup) order of {guest} to {number}', 'startup:{number}'],
+      '(|set|change) the (start|startup) order (|of {guest})',
+      ['(|make) {guest} start first', 'startup:1'],
       ['protect {guest} from deletion', 'protection:true'],
       ['tag {guest} {name}', 'tags:{name}'],
       ['enable the (|guest) agent of {guest}', 'agent:true'],
@@ -133,11 +156,16 @@ export default defineCommand({
       '(ponle|subir) {memory} a {guest}',
       ['cambia el nombre de {guest} a {name}', 'name:{name}'],
       ['que {guest} arranque sola (|al prender el nodo)', 'onboot:true'],
+      ['(cambiar|poner) el orden de (arranque|inicio) de {guest} a {number}', 'startup:{number}'],
+      '(cambiar|poner) el orden de (arranque|inicio) (|de {guest})',
+      ['que {guest} arranque primero', 'startup:1'],
     ],
   },
   examples: [
     { say: 'vm set web1 memory:4G cores:2', plans: 'guest-config' },
     { say: 'vm set db1 name:db2 tags:lab,sql onboot:true boot:scsi0,net0', plans: 'guest-config' },
+    { say: 'vm set db1 startup:order=2,up=30,down=60', plans: 'guest-config' },
+    { say: 'vm set db1 startup:early', refuses: 'bad-startup' },
     { say: 'vm set web1', refuses: 'nothing-to-change' },
     { say: 'vm set web1 memory:100T', refuses: 'larger-than-node' },
     { say: 'vm set web1 boot:scsi9', refuses: 'unknown-boot-device' },

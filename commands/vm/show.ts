@@ -4,6 +4,7 @@ import { readGuestBackups } from '../../src/cluster/backups/ownership.ts'
 import type { Drive } from '../../src/cluster/guests/config/drives.ts'
 import type { Nic } from '../../src/cluster/guests/config/nics.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { describeStartup } from '../../src/cluster/guests/config/start-order.ts'
 import { nameOsType } from '../../src/cluster/guests/create/os-types.ts'
 import { describeLoad, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { describeDrive } from '../../src/cluster/guests/disks/disks.ts'
@@ -70,6 +71,7 @@ export default defineCommand({
         toEject: '{disc}. To eject it: `/pve vm cdrom {vmid} eject drive:{key}`',
         system: 'OS type',
         start: 'Start at boot',
+        startup: 'Start order',
         protection: 'Protection',
         agent: 'Guest agent',
         agentOn: 'enabled',
@@ -114,6 +116,7 @@ export default defineCommand({
         toEject: '{disc}. Para expulsarla: `/pve vm cdrom {vmid} eject drive:{key}`',
         system: 'Tipo de sistema',
         start: 'Iniciar al arrancar el nodo',
+        startup: 'Orden de inicio',
         protection: 'Protección',
         agent: 'Guest agent',
         agentOn: 'activado',
@@ -284,6 +287,7 @@ function describeConfig({ say, services, asker }: Context, facts: GuestFacts): F
     ...devices.map(({ key }) => ({ name: key, value: config[key]! })),
     ...optionalField(say('agent'), guest.kind === 'qemu' && say(hasAgent(facts) ? 'agentOn' : 'agentOff')),
     { name: say('start'), value: startsOnBoot ? yes : no },
+    ...optionalField(say('startup'), describeStartup(config.startup, asker.language)),
     ...optionalField(say('protection'), isProtected && yes),
     ...optionalField(say('tags'), tags.join(', ')),
     ...optionalField(say('pool'), guest.pool),

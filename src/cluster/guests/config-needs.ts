@@ -15,6 +15,8 @@ export const needsByKey = {
   name: [onGuest('VM.Config.Options')],
   tags: [onGuest('VM.Config.Options')],
   onboot: [onGuest('VM.Config.Options')],
+  // For a VM Proxmox also asks for Sys.Modify on `/`. It is not listed: `access grant` would hand it to all who may use `vm set`.
+  startup: [onGuest('VM.Config.Options')],
   agent: [onGuest('VM.Config.Options')],
   protection: [onGuest('VM.Config.Options')],
   // qemu-server counts the boot order among the disk options, and the simulator among the general ones.

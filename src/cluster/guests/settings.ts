@@ -2,10 +2,12 @@ import { unescape as decodeUrlText } from 'node:querystring'
 import type { z } from 'zod'
 import { arg, formatSize, MiB, parseSize } from '../../core/args.ts'
 import { Refused } from '../../core/errors.ts'
+import type { Language } from '../../core/language.ts'
 import { parseBoolean } from '../../core/parsing/values/boolean.ts'
 import type { Words } from '../../core/ports.ts'
 import { isOn, parseList, parseOptions, printOptions } from './config/grammar.ts'
 import { parseConfig } from './config/parse.ts'
+import { changeStartup, describeStartup } from './config/start-order.ts'
 import type { ConfigChange } from './config-change.ts'
 import type { ConfigKey } from './config-needs.ts'
 import { isLargeEnough } from './create/choose-node.ts'
@@ -28,6 +30,7 @@ export const settingArgs = {
   protection: arg.boolean().optional(),
   user: arg.word().optional(),
   key: arg.text().optional(),
+  startup: arg.text({ longest: 60 }).optional(),
 }
 export type Settings = z.output<z.ZodObject<typeof settingArgs>>
 type SettingChange = Omit<ConfigChange, 'label'> & { setting: keyof Settings }
@@ -47,6 +50,7 @@ export const settingKeys = [
   'protection',
   'ciuser',
   'sshkeys',
+  'startup',
 ] as const satisfies readonly ConfigKey[]
 
 /** How a setting is stored in the configuration, and how a card shows it. */
@@ -71,12 +75,15 @@ export async function planSettingChanges(
   facts: GuestFacts,
   settings: Settings,
 ): Promise<SettingChange[]> {
+  // The start order and its pauses delay other people's guests, which is why Proxmox guards it too.
+  if (settings.startup !== undefined && asker.pools !== undefined) throw new Refused('startup-outside-pools')
+
   refuseUnsupportedSettings(facts, settings)
   refuseUnusableSizes(facts, settings)
   refuseUnknownBootDevice(facts, settings)
 
   const storedTags = await formatTags(proxmox, settings.tags, signal)
-  const formats = createFormats(facts, storedTags, services.words[asker.language])
+  const formats = createFormats(facts, storedTags, services.words[asker.language], asker.language)
 
   const changes: SettingChange[] = []
   for (const setting of Object.keys(formats) as (keyof Settings)[]) {
@@ -91,7 +98,12 @@ export async function planSettingChanges(
 }
 
 /** The card lists the changes in this order. */
-function createFormats({ config, guest }: GuestFacts, storedTags: string | undefined, { say }: Words): SettingFormats {
+function createFormats(
+  { config, guest }: GuestFacts,
+  storedTags: string | undefined,
+  { say }: Words,
+  language: Language,
+): SettingFormats {
   const describeSwitch = (stored: string | undefined) => (isOn(stored) ? say.yes : say.no)
   const replaceMainOption = (key: string, mainKey: string, value: string | number) =>
     printOptions({ ...parseOptions(config[key], mainKey), [mainKey]: value }, mainKey)
@@ -112,6 +124,11 @@ function createFormats({ config, guest }: GuestFacts, storedTags: string | undef
     name: { key: nameKey(guest.kind), toStored: String },
     tags: { key: 'tags', toStored: () => storedTags, describe: (tags) => parseList(tags).join(', ') },
     onboot: { key: 'onboot', toStored: Number, describe: describeSwitch },
+    startup: {
+      key: 'startup',
+      toStored: (typed) => changeStartup(config.startup, typed),
+      describe: (startup) => describeStartup(startup, language),
+    },
     boot: {
       key: 'boot',
       toStored: (devices) => `order=${parseBootDevices(devices).join(';')}`,

@@ -149,6 +149,7 @@ export const spanishKeys = wordsOf({
   source: 'origen',
   speed: 'velocidad',
   start: 'iniciar',
+  startup: 'orden-de-inicio orden-de-arranque',
   state: 'estado',
   storage: 'almacenamiento',
   strict: 'estricto',

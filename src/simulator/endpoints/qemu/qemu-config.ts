@@ -9,7 +9,7 @@ import { withGuestLock } from '../guests/guest-locks.ts'
 import { bootOrder, type ConfigChange, changeConfig, withPending } from '../guests/guest-update.ts'
 import { isConfigKey, readConfigKeys } from '../guests/guest-values.ts'
 import { discardVolumes } from '../storage/storage-volumes.ts'
-import { checkBridges, checkDrives, checkKeys, checkRootOnly } from './qemu-rights.ts'
+import { checkBridges, checkDrives, checkKeys, checkRootOnly, checkStartOrder } from './qemu-rights.ts'
 import { type MadeDrives, makeDrives } from './qemu-volumes.ts'
 
 export const routes: Routes = {
@@ -43,6 +43,7 @@ function checkChange(ctx: Context, { keys, remove: names, revert, force }: Confi
 
   const touched: ConfigKeys = Object.fromEntries([...remove, ...revert].map((key) => [key, '']))
   checkKeys(ctx, ctx.vmid, { ...touched, ...keys })
+  checkStartOrder(ctx, { ...touched, ...keys })
   checkDrives(ctx, ctx.vmid, keys)
   checkBridges(ctx, keys)
   return { keys, remove, revert, force }

@@ -13,7 +13,7 @@ import { identityKeys, QEMU_VERSIONS, readConfigKeys } from '../guests/guest-val
 import { discardVolumes } from '../storage/storage-volumes.ts'
 import { startInTask } from './qemu-power.ts'
 import { restore } from './qemu-restore.ts'
-import { checkBridges, checkDrives, checkKeys, checkPool } from './qemu-rights.ts'
+import { checkBridges, checkDrives, checkKeys, checkPool, checkStartOrder } from './qemu-rights.ts'
 import { type MadeDrives, makeDrives } from './qemu-volumes.ts'
 
 export const routes: Routes = { 'POST /nodes/{node}/qemu': create }
@@ -27,6 +27,7 @@ function create(ctx: Context): Json {
 
   const keys = readConfigKeys(ctx)
   checkKeys(ctx, vmid, keys, pool)
+  checkStartOrder(ctx, keys)
   checkDrives(ctx, vmid, keys)
   checkBridges(ctx, keys)
 

@@ -50,6 +50,11 @@ export function checkKeys(ctx: Context, vmid: number, keys: ConfigKeys, pool?: s
   }
 }
 
+/** The start order changes how the node behaves. Containers have no such check. */
+export function checkStartOrder(ctx: Context, keys: ConfigKeys) {
+  if (keys.startup !== undefined) ctx.check('/', 'Sys.Modify')
+}
+
 /** The privileges of which one is enough to change the key. */
 function privilegesFor(key: string, value: string): string[] | 'root-only' {
   if (isDriveKey(key)) return [isCdrom(parseDrive(value)) ? 'VM.Config.CDROM' : 'VM.Config.Disk']

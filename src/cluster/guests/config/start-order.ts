@@ -1,0 +1,64 @@
+/** The argument `startup` of `vm set`: how people type it, and how cards show it. */
+import { plain } from '../../../core/cards/plain.ts'
+import { Refused } from '../../../core/errors.ts'
+import { type Bilingual, fill, type Language } from '../../../core/language.ts'
+import { parseOptions, printOptions } from './grammar.ts'
+import { parseStartup } from './startup.ts'
+
+const partTexts: Bilingual<Record<'order' | 'up' | 'down', string>> = {
+  en: {
+    order: 'order {order}',
+    up: 'the next guest starts {seconds} s later',
+    down: 'up to {seconds} s to shut down',
+  },
+  es: {
+    order: 'orden {order}',
+    up: 'el siguiente guest inicia {seconds} s después',
+    down: 'hasta {seconds} s para apagarse',
+  },
+}
+
+const none = /^(?:none|ningun[oa])$/
+const partPattern = /^(?:(?<name>order|orden|up|down)=)?(?<value>\w+)$/
+
+/**
+ * The value to store after `2`, `order=2,up=30,down=60` or `up=none`. Parts that are left out stay as they are.
+ * Undefined if no part is left, as after `none`.
+ * @throws Refused `bad-startup`
+ */
+export function changeStartup(stored: string | undefined, typed: string): string | undefined {
+  const text = plain(typed.trim())
+  if (none.test(text)) return undefined
+
+  const changes = new Map<string, number | undefined>()
+  for (const typedPart of text.split(/[,\s]+/)) {
+    const part = parsePart(typedPart)
+    if (!part || changes.has(part.name)) throw new Refused('bad-startup', { given: typed })
+    changes.set(part.name, part.value)
+  }
+
+  const { order, up, down } = { ...parseOptions(stored, 'order'), ...Object.fromEntries(changes) }
+  return printOptions({ order, up, down }) || undefined
+}
+
+/** A part without a value is to be removed. */
+function parsePart(typed: string): { name: string; value?: number } | undefined {
+  const { name: typedName = 'order', value = '' } = partPattern.exec(typed)?.groups ?? {}
+  const name = typedName === 'orden' ? 'order' : typedName
+
+  if (none.test(value)) return { name }
+  if (!/^\d{1,5}$/.test(value)) return undefined
+  return { name, value: Number(value) }
+}
+
+/** Empty for a guest without the option. */
+export function describeStartup(stored: string | undefined, language: Language): string {
+  const { order, upSeconds, downSeconds } = parseStartup(stored)
+  const texts = partTexts[language]
+
+  const parts: string[] = []
+  if (order !== undefined) parts.push(fill(texts.order, { order }))
+  if (upSeconds !== undefined) parts.push(fill(texts.up, { seconds: upSeconds }))
+  if (downSeconds !== undefined) parts.push(fill(texts.down, { seconds: downSeconds }))
+  return parts.join(', ')
+}
