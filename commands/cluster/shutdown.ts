@@ -11,7 +11,11 @@ import { reads } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { tryWithin } from '../../src/core/try-within.ts'
 import type { UpsReading } from '../../src/features/power/power.ts'
-import { defaultDownSeconds, findForceAfterSeconds } from '../../src/features/power/shutdown/battery.ts'
+import {
+  defaultDownSeconds,
+  findForceAfterSeconds,
+  nodeReserveSeconds,
+} from '../../src/features/power/shutdown/battery.ts'
 import { shutdownFlags } from '../../src/features/power/shutdown/ceph-flags.ts'
 import { describeOwnFate } from '../../src/features/power/shutdown/own-place.ts'
 import { planWords, type SayInPlan } from '../../src/features/power/shutdown/plan-texts.ts'
@@ -131,7 +135,7 @@ function describeDuration(measured: MeasuredShutdown | undefined, ups: UpsReadin
   if (runtimeSeconds !== undefined) {
     const runtime = formatDuration(runtimeSeconds)
     sentences.push(say('runtime', { time: runtime }))
-    if (measured && measured.durationMs > runtimeSeconds * 1000)
+    if (measured && measured.durationMs / 1000 + nodeReserveSeconds > runtimeSeconds)
       warnings.push(say('batteryTooShort', { runtime, time }))
   } else if (ups?.state !== 'not-configured') {
     sentences.push(say('runtimeUnknown'))

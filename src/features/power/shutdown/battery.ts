@@ -2,8 +2,8 @@
 import type { Power, UpsStatus } from '../power.ts'
 
 const defaultForceAfterMs = 120_000
-/** The nodes need about this long once their guests are off. */
-const nodeReserveSeconds = 60
+/** The nodes need about this long to switch off. Quorum cannot measure that, since they stop answering first. */
+export const nodeReserveSeconds = 60
 /** However little is left, a guest gets this long to write its data. */
 const shortestGraceSeconds = 20
 

@@ -8,10 +8,18 @@ import type { ShutdownContext } from './shutdown-job.ts'
 export const questionLine = 'question'
 
 const maxGuestsShown = 10
+/** The round of the step `guests` that stores whether the job has asked. Its first result stays. */
+const askedRound = 99
 
 /** A button of a line in a thread does not know the cluster of its job. */
 export const clusterButton = ({ job }: Pick<ShutdownContext, 'job'>, line: string, label: string): Action =>
   commandButton(`${line} cluster:${job.cluster}`, label)
+
+/** Takes away the buttons of a question that an earlier attempt of the job has left open. */
+export async function closeEarlierQuestion({ step, says, say }: ShutdownContext): Promise<void> {
+  const state = await step<string>('guests', async () => 'not-asked', askedRound)
+  if (state === 'asked') await says(questionLine, { title: say('questionClosed'), state: 'info' })
+}
 
 /**
  * Asks whether guests that do not shut down should be forced. The button runs `vm stop`, with the role of the person who clicks.
@@ -36,7 +44,7 @@ export class ForceQuestion {
   async ask(late: readonly GuestStop[]): Promise<void> {
     if (late.length === 0) return this.close()
 
-    const { say, says, shows, job } = this.#context
+    const { say, says, shows, step, job } = this.#context
     const shown = late.slice(0, maxGuestsShown)
     const fields = shown.map((stop): Field => ({ name: guestTitle(stop.guest), value: this.#explain(stop) }))
     const json = JSON.stringify([late.length, fields])
@@ -45,6 +53,7 @@ export class ForceQuestion {
     const actions = this.#offerForce(shown)
     actions.push(commandButton(`job cancel ${job.id}`, say('cancelButton')))
     const title = say('question', { count: late.length })
+    await step('guests', async () => 'asked', askedRound)
     await says(questionLine, { title, state: 'waiting', text: say('questionText'), fields, actions })
     await shows([{ name: say('answer'), value: say('answerNeeded'), tone: 'warning' }])
 

@@ -138,7 +138,7 @@ export async function listLeftovers(
   if (off.length > 0) lines.push(say('leftOff', { guests: listNames(off, words) }))
   if ('ha' in results && !('guests' in results)) lines.push(say('leftStopping'))
   if (findDisarmMode(entries) !== undefined) lines.push(say('leftDisarmed'))
-  if (setFlags.length > 0) lines.push(`Ceph: ${say('flagsSet', { flags: setFlags.join(', ') })}`)
+  if ('guests' in results && setFlags.length > 0) lines.push(`Ceph: ${say('flagsSet', { flags: setFlags.join(', ') })}`)
   if ('nodes' in results) lines.push(say('leftNodes'))
   return [...lines, say('nextSteps')]
 }

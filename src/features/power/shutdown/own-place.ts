@@ -6,7 +6,7 @@ import type { OwnPlace } from '../power.ts'
 import type { SayInPlan } from './plan-texts.ts'
 
 export interface OwnFate {
-  /** There is none if quorum.yaml names a place that does not run. */
+  /** There is none unless quorum.yaml names a place that runs. */
   text?: string
   warnings: string[]
 }
@@ -16,7 +16,7 @@ export async function describeOwnFate(
   place: OwnPlace,
   { nodes, guests }: Resources,
 ): Promise<OwnFate> {
-  if (place.kind === 'not-stated') return { text: say('ownNotStated'), warnings: [] }
+  if (place.kind === 'not-stated') return { warnings: [say('ownNotStated')] }
 
   if (place.kind === 'node') {
     const node = nodes.find(

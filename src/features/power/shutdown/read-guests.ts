@@ -2,7 +2,7 @@
 import { parseStartup } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import type { GuestRef, Proxmox } from '../../../proxmox/port.ts'
+import type { Guest, GuestConfig, GuestRef, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedGuest } from '../shutdown-record.ts'
 import type { ShutdownContext } from './shutdown-job.ts'
 
@@ -13,7 +13,8 @@ export interface Sighting {
 }
 
 export interface RunningGuest extends RecordedGuest {
-  startsOnBoot: boolean
+  /** Missing if its configuration was not read. */
+  startsOnBoot?: boolean
   /** What its HA resource asks for, if it has one. */
   haRequest?: string | undefined
   isInHaError: boolean
@@ -51,9 +52,16 @@ export async function lookAtGuests(proxmox: Proxmox, guests: readonly GuestRef[]
   return sightings
 }
 
-/** Reads what runs on these nodes, with the start order of each guest. */
-export async function surveyGuests(context: ShutdownContext, nodes: readonly string[]): Promise<GuestSurvey> {
-  const { proxmox, payload } = context
+/**
+ * Reads what runs on these nodes, with the start order of each guest.
+ * @param known guests whose start order this job has read already
+ */
+export async function surveyGuests(
+  context: ShutdownContext,
+  nodes: readonly string[],
+  known: readonly RecordedGuest[] = [],
+): Promise<GuestSurvey> {
+  const { proxmox } = context
   const [atSeconds, resources, haResources] = await Promise.all([
     proxmox.nodeTime('localhost'),
     proxmox.resources(),
@@ -62,8 +70,9 @@ export async function surveyGuests(context: ShutdownContext, nodes: readonly str
   const guests = resources.guests.filter(({ node, template }) => !template && nodes.includes(node))
   const sightings = await lookAtGuests(proxmox, guests)
   const haRequests = new Map(haResources.map(({ sid, state }) => [sid, state]))
+  const knownStartups = new Map(known.map(({ vmid, startup }) => [vmid, startup]))
 
-  const runningGuests = []
+  const runningGuests: Guest[] = []
   const offVmids: number[] = []
   for (const guest of guests) {
     const { state } = sightings.get(guest.vmid)!
@@ -72,34 +81,27 @@ export async function surveyGuests(context: ShutdownContext, nodes: readonly str
     else runningGuests.push(guest)
   }
 
-  const running = await requestEach(runningGuests, async (guest): Promise<RunningGuest> => {
-    const { vmid, kind, name, node } = guest
-    const isNodeSilent = sightings.get(vmid)?.state === 'unknown'
-    const config = await readConfig(guest, { isNodeSilent })
+  const running = await requestEach(runningGuests, async (guest) => {
+    const { vmid, kind, name, node, haState } = guest
     const haRequest = haRequests.get(sidOf(guest))
     const isHaManaged = haRequest === 'started' || haRequest === 'enabled'
-    const startsOnBoot = config.onboot === '1'
-    const startup = parseStartup(config.startup)
-    return {
-      vmid,
-      kind,
-      name,
-      node,
-      startup,
-      isHaManaged,
-      haRequest,
-      startsOnBoot,
-      isInHaError: guest.haState === 'error',
-    }
+    const facts = { vmid, kind, name, node, isHaManaged, haRequest, isInHaError: haState === 'error' }
+
+    const startup = knownStartups.get(vmid)
+    if (startup) return { ...facts, startup }
+
+    const config = await readConfig(context, guest, sightings.get(vmid)!)
+    return { ...facts, startup: parseStartup(config.startup), startsOnBoot: config.onboot === '1' }
   })
   return { atSeconds, running, offVmids }
+}
 
-  /** A battery cannot wait for a node. A guest without its order stops in the first group. */
-  async function readConfig(
-    guest: GuestRef,
-    { isNodeSilent }: { isNodeSilent: boolean },
-  ): Promise<Record<string, string>> {
-    if (payload.orderedBy === 'person') return proxmox.guestConfig(guest)
-    return isNodeSilent ? {} : proxmox.guestConfig(guest, { timeoutMs }).catch(() => ({}))
-  }
+/** A battery cannot wait for a node. A guest without its order stops in the first group. */
+async function readConfig(
+  { proxmox, payload }: ShutdownContext,
+  guest: GuestRef,
+  { state }: Sighting,
+): Promise<GuestConfig> {
+  if (payload.orderedBy === 'person') return proxmox.guestConfig(guest)
+  return state === 'unknown' ? {} : proxmox.guestConfig(guest, { timeoutMs }).catch(() => ({}))
 }

@@ -4,19 +4,21 @@ import { Refused } from '../../../core/errors.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { Outcome } from '../../../core/worker.ts'
 import { expectClusterToStayOff, expectGuestsToStop } from '../expected-events.ts'
+import type { UpsReading } from '../power.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { findForceAfterSeconds } from './battery.ts'
 import { readMonitorNodes, setCephFlags } from './ceph-flags.ts'
+import { closeEarlierQuestion } from './force-question.ts'
 import { describeEarlyEnd, describeShutdown } from './outcome.ts'
 import { type RunningGuest, surveyGuests } from './read-guests.ts'
 import { type HaRoute, releaseHa, waitUntilHaRests } from './release-ha.ts'
 import { addLateGuests, openRecord } from './remember.ts'
 import { EndedEarly, type ShutdownContext, ShutdownJob } from './shutdown-job.ts'
 import { GuestStopper, type StoppedGuests } from './stop-guests.ts'
-import { NodeStopper, probeNode, readNodeOrder, type SeenNode } from './stop-nodes.ts'
+import { NodeStopper, readNodeOrder, requireSameBoot, type SeenNode } from './stop-nodes.ts'
 
 /** The result of the step `remember`. */
-export interface Beginning {
+interface Beginning {
   beganAtMs: number
   nodes: SeenNode[]
   runningVmids: number[]
@@ -25,13 +27,21 @@ export interface Beginning {
 /** Further passes stop what somebody, or HA, has started meanwhile. */
 const passesAllowed = 3
 const timeoutMs = 5000
+const upsAnswersWithinMs = 10_000
 
 export async function runShutdown(context: ShutdownContext): Promise<Outcome> {
   try {
     return await runSteps(context)
   } catch (error) {
     if (!(error instanceof EndedEarly)) throw error
-    return describeEarlyEnd(context, error.reason, await context.power.readShutdown(context.job.cluster))
+
+    const { power, job, payload } = context
+    if (error.reason === 'stale' && payload.orderedBy === 'ups') {
+      // The rule orders a failed shutdown again, and the new job begins with the cluster as it is now.
+      const reading = await power.readUps(job.cluster)
+      if (reading.state === 'read' && reading.source === 'battery') throw new Refused('shutdown-interrupted')
+    }
+    return describeEarlyEnd(context, error.reason, await power.readShutdown(job.cluster))
   }
 }
 
@@ -97,7 +107,7 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
 /** Writes the record, or finds that of an earlier attempt. @throws EndedEarly */
 async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob; beginning: Beginning }> {
   const { power, job, payload, step } = context
-  const [reading, earlier] = await Promise.all([power.readUps(job.cluster), power.readShutdown(job.cluster)])
+  const [reading, earlier] = await Promise.all([readFirstUps(context), power.readShutdown(job.cluster)])
   const isResumed = earlier?.shown.job === job.id
 
   const hasCommandedNodes = isResumed && earlier.phase !== 'stopping'
@@ -117,6 +127,18 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   const shutdown = new ShutdownJob(context, record)
   shutdown.noteUps(reading)
   return { shutdown, beginning }
+}
+
+/** One lost answer must not cost the shutdown that the UPS has ordered. */
+async function readFirstUps({ power, job, payload, until }: ShutdownContext): Promise<UpsReading> {
+  let reading = await power.readUps(job.cluster)
+  if (reading.state !== 'unknown' || payload.orderedBy === 'person') return reading
+
+  const readAgain = async () => {
+    reading = await power.readUps(job.cluster)
+    return reading.state === 'unknown' ? undefined : reading
+  }
+  return (await until(readAgain, { everyMs: 1000, withinMs: upsAnswersWithinMs })) ?? reading
 }
 
 async function remember(context: ShutdownContext, earlier: ShutdownRecord | undefined): Promise<Beginning> {
@@ -156,12 +178,6 @@ async function remember(context: ShutdownContext, earlier: ShutdownRecord | unde
   }
 }
 
-/** @throws EndedEarly if a node has booted since it was seen */
-async function requireSameBoot(context: ShutdownContext, nodes: readonly SeenNode[]): Promise<void> {
-  const answers = await Promise.all(nodes.map((node) => probeNode(context, node)))
-  if (answers.includes('booted')) throw new EndedEarly('stale')
-}
-
 async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: HaRoute): Promise<StoppedGuests> {
   const { context, record } = shutdown
   const place = context.power.findOwnPlace(context.job.cluster)
@@ -169,7 +185,7 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
   const result: StoppedGuests = { leftVmids: [], waitedForPersonMs: 0, warnings: [] }
 
   for (let pass = 1; ; pass++) {
-    const survey = await surveyGuests(context, nodeNames)
+    const survey = await surveyGuests(context, nodeNames, record.guests)
     addLateGuests(record, survey, beginning.runningVmids)
     await shutdown.save()
 
@@ -179,11 +195,12 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
     if (due.length === 0 || pass > passesAllowed) {
       if (running.length > 0)
         result.warnings.push(context.say('leftToNodes', { guests: listNames(running, context.words) }))
+      if (context.job.mayHaveActed) await closeEarlierQuestion(context)
       return { ...result, leftVmids: running.map(({ vmid }) => vmid) }
     }
 
     await shutdown.requireReason()
-    const stopPass = () => new GuestStopper(shutdown, due, { route, pass }).run()
+    const stopPass = () => new GuestStopper(shutdown, due, { route, pass, nodes: beginning.nodes }).run()
     const { leftVmids, waitedForPersonMs, warnings } = await context.step('guests', stopPass, pass + 1)
     result.leftVmids = [...result.leftVmids, ...leftVmids]
     result.waitedForPersonMs += waitedForPersonMs

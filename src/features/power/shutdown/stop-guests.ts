@@ -1,7 +1,7 @@
 /** Stops guests in the reverse of their start order, across all nodes. */
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
 import { listNames } from '../../../cluster/guests/selection.ts'
-import { Refused } from '../../../core/errors.ts'
+import { LostJob, Refused } from '../../../core/errors.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { RecordedGuest } from '../shutdown-record.ts'
 import { defaultDownSeconds, findForceAfterSeconds, findGraceSeconds, hasTimeForOrder } from './battery.ts'
@@ -17,6 +17,7 @@ import {
 import { lookAtGuests, type RunningGuest } from './read-guests.ts'
 import type { HaRoute } from './release-ha.ts'
 import { EndedEarly, type ShutdownJob } from './shutdown-job.ts'
+import { requireSameBoot, type SeenNode } from './stop-nodes.ts'
 
 export interface StoppedGuests {
   /** The guests that were not seen to stop, and go down with their node. */
@@ -25,14 +26,22 @@ export interface StoppedGuests {
   warnings: string[]
 }
 
+interface Pass {
+  route: HaRoute
+  /** Counts from 1. */
+  pass: number
+  nodes: readonly SeenNode[]
+}
+
 const poll = { everyMs: 400, withinMs: 24 * 3600_000 }
 /** HA may be disarmed meanwhile, so the job does not wait for an answer for ever. */
 const answerWithinMs = 2 * 3600_000
 /** The manager of HA and its service on the node each take a request in their next round, and then have to force the guest. */
 const haDelaySeconds = 40
 const forceTakesSeconds = 20
+const silenceAllowedMs = 120_000
 
-/** The rounds of the step `guests` are the passes, then the backups of each node, then ten for each VMID. */
+/** The rounds of the step `guests` are the passes, the question, the backups of each node, then ten for each VMID. */
 const firstBackupRound = 100
 const roundsPerGuest = 10
 
@@ -51,18 +60,19 @@ export class GuestStopper {
   #stopping: GuestStop[] = []
   #offCount = 0
   readonly #guestCount: number
+  readonly #nodes: readonly SeenNode[]
+  #answeredAtMs = Date.now()
+  /** A node that has not answered for a while may have booted meanwhile. */
+  #hasMissedAnswer = false
 
-  constructor(
-    shutdown: ShutdownJob,
-    guests: readonly RunningGuest[],
-    { route, pass }: { route: HaRoute; pass: number },
-  ) {
+  constructor(shutdown: ShutdownJob, guests: readonly RunningGuest[], { route, pass, nodes }: Pass) {
     const { power, job } = shutdown.context
     this.#shutdown = shutdown
     this.#recordedByVmid = new Map(shutdown.record.guests.map((guest) => [guest.vmid, guest]))
     this.#question = new ForceQuestion(shutdown.context)
     this.#forceAfterSeconds = findForceAfterSeconds(power, job.cluster)
     this.#guestCount = guests.length
+    this.#nodes = nodes
 
     const toStop = (guest: RunningGuest): GuestStop => ({
       guest,
@@ -76,18 +86,25 @@ export class GuestStopper {
 
   /** @throws Refused `guests-still-run` if nobody has answered, and EndedEarly */
   async run(): Promise<StoppedGuests> {
-    await this.#shutdown.context.until(() => this.#poll(), poll)
+    try {
+      await this.#shutdown.context.until(() => this.#poll(), poll)
+    } catch (error) {
+      // The process that has taken the job over may be asking by now.
+      if (!(error instanceof LostJob)) await this.#question.close()
+      throw error
+    }
+
     await this.#question.close()
-    if (this.#waitingGroups.length > 0) throw new EndedEarly('mains-back')
+    if (this.#waitingGroups.length > 0 || this.#shutdown.hasLostItsReason) throw new EndedEarly('mains-back')
 
     return { leftVmids: this.#leftVmids, waitedForPersonMs: this.#question.openMs, warnings: [...this.#warnings] }
   }
 
   async #poll(): Promise<'done' | undefined> {
     const shutdown = this.#shutdown
-    const { proxmox, shows, say } = shutdown.context
+    const { shows, say } = shutdown.context
     await shutdown.refresh()
-    const nowSeconds = await proxmox.nodeTime('localhost')
+    const nowSeconds = await this.#readClock()
 
     await this.#look(this.#stopping, nowSeconds)
     await this.#beginGroups(nowSeconds)
@@ -101,11 +118,30 @@ export class GuestStopper {
     return this.#stopping.length > 0 || hasMoreGroups ? undefined : 'done'
   }
 
+  /** A cluster that has lost its power must not keep this job, and its lock, from ending. */
+  async #readClock(): Promise<number> {
+    try {
+      const nowSeconds = await this.#shutdown.context.proxmox.nodeTime('localhost')
+      this.#answeredAtMs = Date.now()
+      return nowSeconds
+    } catch (error) {
+      this.#hasMissedAnswer = true
+      if (this.#shutdown.hasLostItsReason) throw new EndedEarly('mains-back')
+      if (Date.now() - this.#answeredAtMs > silenceAllowedMs) throw new Refused('cluster-fell-silent')
+      throw error
+    }
+  }
+
+  async #requireSameBoot(): Promise<void> {
+    if (this.#hasMissedAnswer) await requireSameBoot(this.#shutdown.context, this.#nodes)
+  }
+
   /** Reads these guests, and drops those that are off. */
   async #look(stops: readonly GuestStop[], nowSeconds: number): Promise<void> {
     const guests = stops.map(({ guest }) => guest)
     const sightings = await lookAtGuests(this.#shutdown.context.proxmox, guests)
     for (const stop of stops) stop.sighting = sightings.get(stop.guest.vmid)!
+    this.#hasMissedAnswer ||= stops.some(({ sighting }) => sighting.state === 'unknown')
     await this.#followMigrations(stops.filter(({ sighting }) => sighting.state === 'gone'))
 
     const off = new Set(stops.filter(({ sighting }) => sighting.state === 'stopped'))
@@ -162,6 +198,7 @@ export class GuestStopper {
     )
     if (due.length === 0) return
 
+    await this.#requireSameBoot()
     for (const { guest, isThroughHa } of due) {
       const recorded = this.#recordedByVmid.get(guest.vmid)
       if (recorded) recorded.stoppedAtSeconds ??= nowSeconds
@@ -232,6 +269,7 @@ export class GuestStopper {
     const due = late.filter((stop) => stop.forcedAtSeconds === undefined && takesRequests(stop))
     if (due.length === 0) return
 
+    await this.#requireSameBoot()
     await this.#noteForced(due)
     await requestEach(due, (stop) => requestForce(this.#shutdown.context, stop))
     const sentAtSeconds = await this.#shutdown.context.proxmox.nodeTime('localhost').catch(() => nowSeconds)

@@ -4,7 +4,7 @@ import { mayHaveArrived } from '../../../cluster/nodes/node-presence.ts'
 import { Unavailable } from '../../../core/errors.ts'
 import type { CallOptions } from '../../../proxmox/port.ts'
 import { type NodeOrder, orderNodes } from './node-order.ts'
-import { isFailedCall, type ShutdownContext, type ShutdownJob } from './shutdown-job.ts'
+import { EndedEarly, isFailedCall, type ShutdownContext, type ShutdownJob } from './shutdown-job.ts'
 
 /** A node that was online when the job began, with the time on its own clock. */
 export interface SeenNode {
@@ -33,7 +33,7 @@ const downWithinMs = 300_000
 const powerOffWithinMs = 60_000
 const everyMs = 500
 
-export async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, gateway?: string): Promise<NodeAnswer> {
+async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, gateway?: string): Promise<NodeAnswer> {
   const options = { prefer: gateway ?? node.name, timeoutMs: probeTimeoutMs }
   try {
     // In this order, the time between the two reads cannot look like a boot.
@@ -43,6 +43,12 @@ export async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, ga
   } catch {
     return 'silent'
   }
+}
+
+/** @throws EndedEarly if a node has booted since it was seen */
+export async function requireSameBoot(context: ShutdownContext, nodes: readonly SeenNode[]): Promise<void> {
+  const answers = await Promise.all(nodes.map((node) => probeNode(context, node)))
+  if (answers.includes('booted')) throw new EndedEarly('stale')
 }
 
 export async function readNodeOrder(shutdown: ShutdownJob, nodes: readonly SeenNode[]): Promise<NodeOrder> {

@@ -19,7 +19,8 @@ const en = {
     guestsOff: '{off} of {count} off',
     guestsStopped: '{count} stopped',
     guestsAsked: '{asked} of {count} were told to shut down.',
-    nodesCommanded: 'The command went to {count} nodes.',
+    nodesCommanded:
+      'The command went to {count} nodes. A node stops answering before it is off, so look at it before you cut its power.',
     noNodeCommanded: 'No node was shut down.',
     nodesUnwatched: 'Quorum was interrupted while they went down. It has sent nothing more since.',
     'node-off': 'off, confirmed by its BMC',
@@ -35,8 +36,9 @@ const en = {
     titlePartly: 'Cluster {cluster} is only partly shut down. Still on: {nodes}',
     titleUnknown: 'Cluster {cluster} may not be fully shut down. State unknown: {nodes}',
     titleInterrupted: 'The shutdown of cluster {cluster} has reached its last nodes',
-    'title-mains-back': 'Cluster {cluster} stays on: the UPS is not on battery any more',
-    'title-battery-unconfirmed': 'Cluster {cluster} stays on: the UPS does not confirm that it is on battery',
+    'title-mains-back': 'The shutdown of cluster {cluster} ends here: the UPS is not on battery any more',
+    'title-battery-unconfirmed':
+      'The shutdown of cluster {cluster} ends here: the UPS does not confirm that it is on battery',
     'title-stale': 'The shutdown of cluster {cluster} does not go on: a node has booted, or Quorum was away too long',
     nothingChanged: 'This job sends nothing more to the cluster.',
     startedSince: 'The cluster has been started since.',
@@ -92,6 +94,14 @@ const en = {
       says: 'HA is not disarmed after 5 minutes, so no guest was stopped. It waits while a guest is being fenced, recovered or moved.',
       hint: 'ha status',
     },
+    'cluster-fell-silent': {
+      says: 'The cluster has not answered for 2 minutes, while its guests were shutting down. No node got its command.',
+      hint: 'status',
+    },
+    'shutdown-interrupted': {
+      says: 'This shutdown does not go on, because a node has booted or Quorum was away too long. The UPS is still on battery.',
+      hint: 'cluster shutdown',
+    },
     'guests-still-run': {
       says: 'These guests have not shut down, and nobody has decided in 2 hours: {guests}. The nodes stay on.',
       hint: 'cluster start',
@@ -118,7 +128,8 @@ const es: Same<typeof en> = {
     guestsOff: 'Apagados: {off} de {count}',
     guestsStopped: '{count} detenidos',
     guestsAsked: 'Se ordenó el apagado de {asked} de {count}.',
-    nodesCommanded: 'La orden se envió a {count} nodos.',
+    nodesCommanded:
+      'La orden se envió a {count} nodos. Un nodo deja de responder antes de apagarse, así que míralo antes de cortarle la energía.',
     noNodeCommanded: 'No se apagó ningún nodo.',
     nodesUnwatched: 'Quorum se interrumpió mientras se apagaban. Desde entonces no envió nada más.',
     'node-off': 'apagado, confirmado por su BMC',
@@ -134,8 +145,8 @@ const es: Same<typeof en> = {
     titlePartly: 'El clúster {cluster} se apagó solo en parte. Sin apagar: {nodes}',
     titleUnknown: 'Puede que el clúster {cluster} no se haya apagado del todo. Estado desconocido: {nodes}',
     titleInterrupted: 'El apagado del clúster {cluster} llegó hasta sus últimos nodos',
-    'title-mains-back': 'El clúster {cluster} sigue encendido: el UPS ya no usa la batería',
-    'title-battery-unconfirmed': 'El clúster {cluster} sigue encendido: el UPS no confirma que usa la batería',
+    'title-mains-back': 'El apagado del clúster {cluster} termina aquí: el UPS ya no usa la batería',
+    'title-battery-unconfirmed': 'El apagado del clúster {cluster} termina aquí: el UPS no confirma que usa la batería',
     'title-stale': 'El apagado del clúster {cluster} no continúa: un nodo arrancó, o Quorum faltó demasiado tiempo',
     nothingChanged: 'Este trabajo no envía nada más al clúster.',
     startedSince: 'El clúster ya se inició después.',
@@ -190,6 +201,14 @@ const es: Same<typeof en> = {
     'ha-not-disarmed': {
       says: 'HA no se desarmó en 5 minutos, así que no se detuvo ningún guest. Espera mientras un guest se aísla, se recupera o se mueve.',
       hint: 'ha status',
+    },
+    'cluster-fell-silent': {
+      says: 'El clúster no responde desde hace 2 minutos, mientras sus guests se apagaban. Ningún nodo recibió su orden.',
+      hint: 'status',
+    },
+    'shutdown-interrupted': {
+      says: 'Este apagado no continúa, porque un nodo arrancó o Quorum faltó demasiado tiempo. El UPS sigue usando la batería.',
+      hint: 'cluster shutdown',
     },
     'guests-still-run': {
       says: 'Estos guests no se apagaron, y nadie decidió en 2 horas: {guests}. Los nodos siguen encendidos.',

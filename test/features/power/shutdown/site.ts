@@ -1,0 +1,71 @@
+import { expect, onTestFinished } from 'vitest'
+import type { Message } from '../../../../src/core/message.ts'
+import type { DrillServices } from '../../../../src/features/drills/drills.ts'
+import type { UpsReading, UpsStatus } from '../../../../src/features/power/power.ts'
+import type { SchemaVersion } from '../../../../src/simulator/schema/load.ts'
+import type { SimOptions } from '../../../../src/simulator/sim.ts'
+import { CommandHarness } from '../../../commands/fixtures/harness.ts'
+import { simInstallation } from '../../../fixtures/sim-installation.ts'
+import { until } from '../../../until.ts'
+import { TwelveGuests } from '../twelve-guests.ts'
+
+export const onBattery = (status: Partial<UpsStatus> = {}): UpsReading => ({
+  state: 'read',
+  source: 'battery',
+  isBatteryLow: false,
+  runtimeSeconds: 900,
+  ...status,
+})
+
+export const onMains: UpsReading = { state: 'read', source: 'mains', isBatteryLow: false, runtimeSeconds: 900 }
+
+/** All that people read on a card. */
+export const textOf = ({ title, text = '', fields = [], error }: Message): string =>
+  [title, text, ...fields.map(({ name, value }) => `${name}: ${value}`), error?.says ?? ''].join('\n')
+
+/** A simulated cluster, with real jobs. */
+export async function openSimulator(options: SimOptions, drills: Partial<DrillServices> = {}) {
+  const harness = await CommandHarness.open({ ...options, speed: 100 })
+  harness.grants.push({ role: 'admin', who: ['web:second-admin'] })
+  const { cluster } = harness.sim
+  const installation = await simInstallation(harness, { drills })
+  onTestFinished(async () => {
+    await installation.close()
+    await harness.close()
+    expect(installation.faults).toEqual([])
+  })
+
+  /** The job of an approved `cluster shutdown`, which has not run yet. */
+  async function order(orderedBy: 'person' | 'ups' = 'person') {
+    const plan = await harness.say('cluster shutdown', 'admin')
+    await harness.click(plan.key, 'confirm', 'admin')
+    await harness.click(plan.key, 'approve', 'second-admin')
+    return { ...harness.enqueued.at(-1)!, payload: { orderedBy } }
+  }
+
+  async function shutDown(orderedBy: 'person' | 'ups' = 'person', { crashes = false } = {}) {
+    return installation.runToEnd(await order(orderedBy), { crashes })
+  }
+
+  /** Calls `act` once, at the moment when this guest has shut down. */
+  function afterShutdownOf(vmid: number, act: () => void): void {
+    let hasActed = false
+    cluster.listeners.add((event) => {
+      if (hasActed || event.kind !== 'guest' || event.vmid !== vmid || event.change !== 'shut-down') return
+      hasActed = true
+      act()
+    })
+  }
+
+  const readRecord = async () => (await harness.power.readShutdown('main'))!
+
+  return { harness, cluster, installation, order, shutDown, afterShutdownOf, readRecord }
+}
+
+/** Twelve guests on three nodes with Ceph. A person has set the flag `norebalance`. */
+export async function openSite(pve: SchemaVersion = '9.2', drills: Partial<DrillServices> = {}) {
+  const simulator = await openSimulator({ pve }, drills)
+  const site = await TwelveGuests.addTo(simulator.cluster, { cephFlag: 'norebalance' })
+  const waitUntilOff = () => until(() => site.describe().nodesOn.length === 0, 'all nodes to be off')
+  return { ...simulator, site, waitUntilOff }
+}
