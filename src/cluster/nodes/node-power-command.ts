@@ -20,6 +20,22 @@ import { hasPowerDevice } from './power-device.ts'
 
 type Action = 'shutdown' | 'reboot'
 
+/** Ceph cannot spare a second node, but it can stop as a whole. */
+const shutdownRefusals = {
+  en: {
+    'ceph-unsafe': {
+      ...lossRefusals.en['ceph-unsafe'],
+      hint: 'See `ceph status`. To switch off all nodes: `cluster shutdown`',
+    },
+  },
+  es: {
+    'ceph-unsafe': {
+      ...lossRefusals.es['ceph-unsafe'],
+      hint: 'Mira `ceph status`. Para apagar todos los nodos: `cluster shutdown`',
+    },
+  },
+}
+
 const listGuests = (guests: readonly { name: string; sid: string }[]): string =>
   guests.map(({ name, sid }) => `${name} (${sid})`).join(', ')
 
@@ -32,6 +48,8 @@ export function nodePowerCommand(
   action: Action,
   { aliases, phrases, summary }: { aliases: Aliases; phrases: Phrases; summary: Record<Language, string> },
 ): Command {
+  const refusals = action === 'shutdown' ? shutdownRefusals : lossRefusals
+
   return defineCommand({
     aliases,
     role: 'admin',
@@ -40,8 +58,8 @@ export function nodePowerCommand(
     args: z.object({ node: arg.node() }),
     positionals: ['node'],
     text: {
-      en: { summary: summary.en, args: { node: 'The node' }, refusals: lossRefusals.en },
-      es: { summary: summary.es, args: { node: 'El nodo' }, refusals: lossRefusals.es },
+      en: { summary: summary.en, args: { node: 'The node' }, refusals: refusals.en },
+      es: { summary: summary.es, args: { node: 'El nodo' }, refusals: refusals.es },
     },
     phrases,
     examples: [
