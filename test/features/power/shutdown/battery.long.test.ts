@@ -85,6 +85,7 @@ describe('on battery', () => {
     const { card } = await installation.runToEnd(job, { crashes: false })
     await waitUntilOff()
 
+    expect(textOf(card)).toContain('Without quorum HA takes no requests')
     expect(site.listNames('shut-down')).toContain('dns')
     expect(site.resetNodes).toEqual([])
   })

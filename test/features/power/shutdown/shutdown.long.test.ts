@@ -50,7 +50,7 @@ describe.each([
 test('a worker that is killed at each of its writes sends each change once', async () => {
   const { site, shutDown, waitUntilOff, readRecord } = await openSite()
 
-  const { card, calls, processCount } = await shutDown('person', { crashes: true })
+  const { calls, processCount } = await shutDown('person', { crashes: true })
 
   expect(processCount).toBeGreaterThan(40)
   const counts = ['disarmHa', 'guestPower', 'setCephFlag', 'hostPower'].map((name) => countOf(calls, name))
