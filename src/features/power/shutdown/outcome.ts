@@ -67,11 +67,11 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
   return outcome
 }
 
-export function describeEarlyEnd(
+export async function describeEarlyEnd(
   context: ShutdownContext,
   reason: EndedEarly['reason'],
   record: ShutdownRecord | undefined,
-): Outcome {
+): Promise<Outcome> {
   const { say, job } = context
   const values = { cluster: job.cluster }
   const title = say(`title-${reason}`, values)
@@ -80,11 +80,8 @@ export function describeEarlyEnd(
   const actions = record.phase === 'started' ? [] : [startButton(context)]
   const hasCommandedAll = record.nodes.every(({ commandedAtMs }) => commandedAtMs !== undefined)
   if (hasCommandedAll) {
-    return {
-      title: say('titleInterrupted', values),
-      fields: [{ name: say('nodes'), value: say('nodesUnwatched') }],
-      actions,
-    }
+    const fields = [{ name: say('nodes'), value: say('nodesUnwatched') }]
+    return { title: say('titleInterrupted', values), fields, warnings: [await describeNodesNow(context)], actions }
   }
   if (record.phase === 'started') return { title, warnings: [say('startedSince')] }
 
@@ -97,6 +94,12 @@ export function describeEarlyEnd(
     { name: say('nodes'), value: nodesText },
   ]
   return { title, fields, warnings: [say('nextSteps')], actions }
+}
+
+/** A node may have missed its command, or have reset itself, while nobody watched. */
+async function describeNodesNow({ proxmox, say }: ShutdownContext): Promise<string> {
+  const running = await proxmox.reachableNodes({ timeoutMs }).catch(() => [])
+  return running.length > 0 ? say('nodesRunNow', { nodes: running.join(', ') }) : say('leftUnknown')
 }
 
 const startButton = ({ say }: ShutdownContext) => commandButton('cluster start', say('startButton'))

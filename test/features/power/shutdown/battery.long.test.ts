@@ -154,6 +154,32 @@ describe('no healthy cluster is shut down', () => {
     expect(calls).not.toContain('hostPower')
   })
 
+  test('a job that is resumed with its nodes booted names them, and fails on battery so that it is ordered again', async () => {
+    const { harness, cluster, installation, order, shutDown, waitUntilOff, readRecord } = await openSite()
+    const jobs = [await order('ups'), await order('ups')]
+    await shutDown()
+    await waitUntilOff()
+    for (const node of cluster.nodes) powerOn(cluster, node)
+    await until(async () => (await harness.proxmox.reachableNodes().catch(() => [])).length === 3, 'the nodes')
+
+    async function resume(job: (typeof jobs)[number]) {
+      const record = await readRecord()
+      record.shown.job = job.id
+      await harness.power.saveShutdown('main', record)
+      return installation.runToEnd(job, { crashes: false })
+    }
+
+    harness.power.ups = onMains
+    const onMainsEnd = await resume(jobs[0]!)
+    harness.power.ups = onBattery()
+    const onBatteryEnd = await resume(jobs[1]!)
+
+    expect(onMainsEnd.card.state).toBe('warning')
+    expect(textOf(onMainsEnd.card)).toContain('Running now: pve1, pve2, pve3.')
+    expect(onBatteryEnd.card.error?.code).toBe('shutdown-interrupted')
+    expect([...onMainsEnd.calls, ...onBatteryEnd.calls]).toEqual([])
+  })
+
   test('a job that is resumed after a long interruption sends nothing', async () => {
     const { harness, installation, order, afterShutdownOf, shutDown, readRecord } = await openSite()
     harness.power.ups = onBattery()
