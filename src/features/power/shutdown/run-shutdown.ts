@@ -145,6 +145,9 @@ async function remember(context: ShutdownContext, earlier: ShutdownRecord | unde
   const { proxmox, payload, job } = context
   const beganAtMs = Date.now()
 
+  // Redis may have lost the steps of this job, and kept its record.
+  if (earlier?.shown.job === job.id && earlier.phase !== 'stopping') throw new EndedEarly('stale')
+
   const status = await proxmox.clusterStatus()
   if (status.cluster?.quorate === false && payload.orderedBy === 'person') {
     throw new Refused('no-quorum', { cluster: job.cluster })
@@ -165,9 +168,6 @@ async function remember(context: ShutdownContext, earlier: ShutdownRecord | unde
       online.map((name) => ({ name, atSeconds: job.ordered.at })),
     )
   }
-
-  // Redis may have lost the steps of this job, and kept its record.
-  if (earlier?.shown.job === job.id && earlier.phase !== 'stopping') throw new EndedEarly('stale')
 
   const nodes = online.map((name) => ({ name, isCephMonitor: monitors.includes(name) }))
   await new ShutdownJob(context, await openRecord(context, earlier, { nodes, survey })).save()
