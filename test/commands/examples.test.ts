@@ -7,6 +7,7 @@ let harness: CommandHarness
 
 beforeAll(async () => {
   harness = await CommandHarness.open()
+  harness.grants.push({ role: 'admin', who: ['web:second-admin'] })
   await prepareExamples(harness.sim.cluster, harness.proxmox)
   harness.incidents.begin('i-4f2a9c', { kind: 'node.lost', node: 'pve3' })
   harness.incidents.begin('i-77b1e0', { kind: 'storage.lost', storage: 'nas', node: 'pve1' })
@@ -27,7 +28,7 @@ async function outcome({ say }: Example, locale: string): Promise<Omit<Example, 
   if (card.state === 'waiting') {
     const confirmed = await harness.click(card.key, 'confirm', 'admin')
     if (confirmed.message.actions?.some(({ id }) => id === 'approve')) {
-      await harness.click(card.key, 'approve', 'operator')
+      await harness.click(card.key, 'approve', 'second-admin')
     }
   }
   const job = harness.enqueued[before]

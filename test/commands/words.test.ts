@@ -108,6 +108,8 @@ const rooms: Record<string, string[]> = {
   'commands/vm/set': ['src/cluster/guests/settings', 'src/cluster/guests/config/start-order'],
   'workers/nodes/node-power': ['src/cluster/ceph/loss'],
   'commands/node/reboot': ['src/cluster/ceph/loss'],
+  'commands/cluster/shutdown': filesBelow('src/features/power/shutdown'),
+  'workers/cluster/cluster-shutdown': filesBelow('src/features/power/shutdown'),
   'commands/node/shutdown': ['src/cluster/ceph/loss'],
   'workers/cluster/cluster-join': [
     'src/cluster/nodes/membership/joined-node',
