@@ -23,6 +23,7 @@ const parts: Record<string, () => Promise<Part>> = {
   health: () => import('./health.ts'),
   'on-call': () => import('./on-call.ts'),
   'cluster-shutdown': () => import('./cluster-shutdown.ts'),
+  'scheduled-jobs': () => import('./scheduled-jobs.ts'),
   'watch-diff': () => import('./watch-diff.ts'),
   'watch-latency': () => import('./watch-latency.ts'),
   'watch-size': () => import('./watch-size.ts'),

@@ -18,7 +18,7 @@ import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
 export const prefix = 'proof'
 const channel = 'general'
 /** A second of the cluster passes in so many milliseconds, when this machine is idle. */
-const secondMs = 5
+const usualSecondMs = 5
 /** HA looks at its resources every 10 s, and migrates or restarts what is in the wrong place. */
 const settleSeconds = 60
 /** More deaths than any job has points at which it can die: it makes no progress. */
@@ -46,6 +46,8 @@ export class ProofInstallation {
   intercept: (call: InterceptedCall, carryOut: () => Promise<Reply>) => Promise<Reply> = (_, carryOut) => carryOut()
   /** What a person does with each shell line that a waiting job shows. It is called again for as long as the line is shown. */
   paste: (line: string) => void = () => {}
+  /** How long the next second of the cluster lasts at least. A job's pauses are real, so a fast clock stretches them. */
+  findSecondMs: () => number | 'usual' = () => 'usual'
   bot!: Chat & { close(): Promise<void> }
   /** Variables for the next worker process, such as the `QUORUM_DATA` of another host. */
   workerEnv: Record<string, string> = {}
@@ -97,7 +99,8 @@ export class ProofInstallation {
   async #tick(): Promise<void> {
     while (this.#isOpen) {
       if (!this.#isPaused) await this.installation.sim.cluster.clock.advance(1)
-      await new Promise((resolve) => setTimeout(resolve, secondMs))
+      const secondMs = this.findSecondMs()
+      await new Promise((resolve) => setTimeout(resolve, secondMs === 'usual' ? usualSecondMs : secondMs))
     }
   }
 

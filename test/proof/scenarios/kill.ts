@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import {
   declaredExamples,
@@ -15,7 +16,7 @@ import type { Scenario, Tried } from '../scenario.ts'
 const catalogue = await loadCatalogue()
 const declared = declaredExamples(catalogue)
 /** Some jobs end early when they are killed at one point, so that the points after it need another try. */
-const mostRounds = 8
+const mostRounds = 16
 
 /**
  * Kills the worker process right before and right after everything that a job stores and every change that it sends to
@@ -51,7 +52,11 @@ async function killEverywhere(example: Typed): Promise<Tried> {
     for (const fault of faultsOf(outcome, calm.outcome, before)) failures.add(`${example.line}: ${fault}`)
     // An interrupted drill restores the cluster and stops. Every other job must end as if nothing had happened.
     const mayStop = example.worker === 'drill' || example.worker === 'blueprint-validate'
-    if (outcome.end !== calm.outcome.end && !mayStop) failures.add(`${example.line}: ended as "${outcome.end}"`)
+    // A node whose answer went down with the worker cannot be asked any more. The card says so, and the cluster must be off all the same.
+    const isUnconfirmed =
+      outcome.end.includes('may not be fully shut down') && isDeepStrictEqual(outcome.cluster, calm.outcome.cluster)
+    const isOtherEnd = outcome.end !== calm.outcome.end && !mayStop && !isUnconfirmed
+    if (isOtherEnd) failures.add(`${example.line}: ended as "${outcome.end}"`)
   }
   for (const point of points) if (!tried.has(point)) failures.add(`${example.line}: never came to ${point}`)
   return { points: tried.size, failures: [...failures] }
@@ -59,7 +64,7 @@ async function killEverywhere(example: Typed): Promise<Tried> {
 
 interface KillOptions {
   /** Is asked each time that a point comes which was not tried yet. */
-  isWanted?(): boolean
+  isWanted?(point: string): boolean
   /** The name under which a point is remembered. */
   rename?(point: string): string
 }
@@ -68,7 +73,7 @@ interface KillOptions {
 export function killOnceAt(proof: ProofInstallation, tried: Set<string>, options: KillOptions = {}): void {
   const { isWanted = () => true, rename = (point) => point } = options
   const diesAt = (point: string): boolean => {
-    if (tried.has(rename(point)) || !isTried(point) || !isWanted()) return false
+    if (tried.has(rename(point)) || !isTried(point) || !isWanted(point)) return false
     tried.add(rename(point))
     proof.killWorker()
     return true

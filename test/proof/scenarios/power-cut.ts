@@ -4,6 +4,7 @@ import { startOncall } from '../../../src/app/oncall.ts'
 import { openRuntime } from '../../../src/app/runtime.ts'
 import { startWatchers } from '../../../src/app/watch.ts'
 import { startIncidentUpdaters } from '../../../src/app/worker/incidents.ts'
+import type { SimNode } from '../../../src/simulator/model.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { PowerCut } from '../../features/power/power-cut.ts'
 import type { TestInstallation } from '../../fixtures/test-installation.ts'
@@ -18,6 +19,7 @@ type Version = NonNullable<SimOptions['pve']>
 const mostRounds = 3
 /** The sample is killed at one of so many points. */
 const sampledEvery = 25
+const slowSecondMs = 250
 
 /**
  * The story of a power cut, in which the worker process dies right before and right after each decision that the UPS rule stores,
@@ -54,7 +56,12 @@ async function runStory(pve: Version, tried: Set<string>, isWanted: () => boolea
   try {
     // Both jobs have steps of the same names.
     let half = 'battery'
-    killOnceAt(proof, tried, { isWanted, rename: (what) => `${half}: ${what}` })
+    const atNodes = new DeathAtNodes(proof.installation.sim.cluster.nodes)
+    killOnceAt(proof, tried, {
+      isWanted: (point) => isWanted() && atNodes.admit(point),
+      rename: (what) => `${half}: ${what}`,
+    })
+    if (pve === '8.4') atNodes.follow(proof)
 
     cut.cutMains()
     await proof.runUntil('the shutdown', async () => {
@@ -80,6 +87,42 @@ async function runStory(pve: Version, tried: Set<string>, isWanted: () => boolea
     await stopWatching()
     await proof.close()
     await cut.close()
+  }
+}
+
+/**
+ * Before 9.2, HA stays armed, so a node that is left without quorum for a minute resets itself. One takeover fits into that minute
+ * and several do not. So the worker dies only once while the nodes get their command: at one of the commands, on a slower clock.
+ */
+class DeathAtNodes {
+  readonly #nodes: readonly SimNode[]
+  #stage: 'before' | 'commanding' | 'killed' | 'after' = 'before'
+
+  constructor(nodes: readonly SimNode[]) {
+    this.#nodes = nodes
+  }
+
+  /** The phase `down` is the last thing that is stored before the commands. */
+  follow(proof: ProofInstallation): void {
+    const { around } = proof
+    proof.around = (what, proceed) => {
+      if (this.#stage === 'before' && what.startsWith('record ["down"')) this.#stage = 'commanding'
+      return around(what, proceed)
+    }
+    proof.findSecondMs = () => (this.#checkRisk() ? slowSecondMs : 'usual')
+  }
+
+  admit(point: string): boolean {
+    if (!this.#checkRisk()) return true
+    if (this.#stage === 'killed' || !/POST \/nodes\/\w+\/status /.test(point)) return false
+
+    this.#stage = 'killed'
+    return true
+  }
+
+  #checkRisk(): boolean {
+    if (this.#nodes.every(({ power }) => power !== 'on')) this.#stage = 'after'
+    return this.#stage === 'commanding' || this.#stage === 'killed'
   }
 }
 
