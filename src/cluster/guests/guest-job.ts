@@ -82,7 +82,7 @@ export async function describeGuestNow({
 export const guestButton = (action: keyof Words['guests']['buttons'], vmid: number, { guests }: Words): Action =>
   commandButton(`${action} ${vmid}`, guests.buttons[action])
 
-/** For a setting that waits for a reboot. Which night is meant is decided by the click, in the zone of whoever clicks. */
+/** For a setting that waits for a reboot. Which night is meant is decided by the click, in the zone of the person who clicks. */
 export const rebootButtons = (vmid: number, words: Words): Action[] => [
   guestButton('vm reboot', vmid, words),
   commandButton(`vm reboot ${vmid} at:tonight`, words.guests.rebootTonight),

@@ -22,7 +22,7 @@ import type { Order, OrderedJob } from './order.ts'
 import { planOrder, readPlanClock } from './planning.ts'
 import { dueFields } from './schedule.ts'
 
-/** What a plan decides about a job. One with a time is also dated anew. */
+/** What a plan decides about a job. One with a time is also dated again. */
 export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows'> & Partial<Pick<OrderedJob, 'node' | 'since'>>
 
 /**

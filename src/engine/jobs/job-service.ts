@@ -272,7 +272,7 @@ export class JobService implements Jobs {
 
     const { state } = await runs.view(record.id)
     if (state !== 'failed' && state !== 'cancelled') return undefined
-    // Whoever retries a scheduled job that was called off may mean its time as well as now.
+    // A person who retries a scheduled job that was called off may mean its time as well as now.
     const wasCalledOff = record.dueAtMs !== undefined && state === 'cancelled'
     if (wasCalledOff || this.#needsNewDecision(record)) throw new Refused('decide-again', { line: record.line })
 

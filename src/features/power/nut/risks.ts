@@ -2,6 +2,7 @@
 import { type Bilingual, fill, type Language } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { UpsRule, UpsStatus } from '../power.ts'
+import { nodeReserveSeconds } from '../shutdown/battery.ts'
 
 export type UpsRisk =
   | { kind: 'no-runtime' }
@@ -23,9 +24,10 @@ export function listUpsRisks({ status, rule, lastShutdownMs }: Facts): UpsRisk[]
   if (rule && status?.source === 'mains' && runtimeMs <= rule.runtimeLeftMs) risks.push({ kind: 'countdown-at-once' })
   if (lastShutdownMs === undefined) return risks
 
-  if (lastShutdownMs >= runtimeMs) risks.push({ kind: 'battery-too-short', neededMs: lastShutdownMs })
-  if (rule && rule.countdownMs + lastShutdownMs >= rule.runtimeLeftMs) {
-    risks.push({ kind: 'rule-too-late', neededMs: rule.countdownMs + lastShutdownMs })
+  const neededMs = lastShutdownMs + nodeReserveSeconds * 1000
+  if (neededMs >= runtimeMs) risks.push({ kind: 'battery-too-short', neededMs })
+  if (rule && rule.countdownMs + neededMs >= rule.runtimeLeftMs) {
+    risks.push({ kind: 'rule-too-late', neededMs: rule.countdownMs + neededMs })
   }
   return risks
 }
@@ -36,16 +38,18 @@ const texts: Bilingual<Record<UpsRisk['kind'], string>> = {
       'Without a runtime, the countdown begins only when the UPS reports a low battery. That can be too late for the shutdown.',
     'countdown-at-once':
       'The battery now lasts no longer than runtimeLeft, so any power cut begins the countdown at once.',
-    'battery-too-short': 'The last shutdown took {needed}, and the battery would not last that long now.',
-    'rule-too-late': 'The countdown and the last shutdown take {needed} together. Set a longer runtimeLeft than that.',
+    'battery-too-short':
+      'A shutdown needs about {needed} until the nodes are off, and the battery would not last that long now.',
+    'rule-too-late': 'The countdown and a shutdown need about {needed} together. Set a longer runtimeLeft than that.',
   },
   es: {
     'no-runtime':
       'Sin ese dato, la cuenta regresiva empieza solo cuando el UPS avisa que la batería está baja. Puede ser tarde para el apagado.',
     'countdown-at-once':
       'Ahora la batería no dura más que runtimeLeft, así que cualquier corte inicia de inmediato la cuenta regresiva.',
-    'battery-too-short': 'El último apagado tomó {needed}, y ahora la batería no duraría tanto.',
-    'rule-too-late': 'La cuenta regresiva y el último apagado suman {needed}. Pon un runtimeLeft mayor que eso.',
+    'battery-too-short':
+      'Un apagado necesita cerca de {needed} hasta que los nodos se apagan, y ahora la batería no duraría tanto.',
+    'rule-too-late': 'La cuenta regresiva y un apagado necesitan cerca de {needed}. Pon un runtimeLeft mayor que eso.',
   },
 }
 

@@ -18,7 +18,7 @@ type NodeAnswer = 'running' | 'booted' | 'silent'
 /** `accepted`: it has answered the command. `unconfirmed`: it may have got it. `failed`: it has certainly not. */
 type Delivery = 'accepted' | 'unconfirmed' | 'failed'
 
-/** `off`: its BMC says so. `unseen`: it has the command, and the node through which Quorum saw it is gone. */
+/** `off`: its BMC says so. `unseen`: it has the command, and the node through which Quorum saw it is off. */
 export type NodeEnd = 'off' | 'silent' | 'unseen' | 'unknown' | 'still-on' | 'not-commanded' | 'booted'
 
 const probeTimeoutMs = 3000

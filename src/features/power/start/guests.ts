@@ -124,7 +124,7 @@ async function tryToStart(start: Start, vmid: number, guest: Guest | undefined):
   }
 }
 
-/** The `up` of a guest counts from its start, whoever has started it. */
+/** The `up` of a guest counts from its start, also if its node has started it. */
 async function waitForUpDelays(context: StartContext, group: readonly RecordedGuest[]): Promise<void> {
   const delayed = group.filter(({ startup }) => startup.upSeconds)
   if (delayed.length === 0) return

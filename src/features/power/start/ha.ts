@@ -6,7 +6,7 @@ import { requirePower, type StartContext, waitUntil } from './context.ts'
 import { listVmids, type Obstacle, readStoppedByHa } from './guests.ts'
 
 /**
- * `untouched`: the shutdown has not changed it, or somebody has disarmed it anew. `restored`: before 9.2, its guests are to run again.
+ * `untouched`: the shutdown has not changed it, or somebody has disarmed it again. `restored`: before 9.2, its guests are to run again.
  * `held`: it is left as it is, because it would put guests without their storage into the state `error`.
  */
 export type HaResult = 'untouched' | 'armed' | 'not-armed-yet' | 'restored' | 'held'

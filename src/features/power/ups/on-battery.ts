@@ -1,5 +1,6 @@
 /** The rule while the UPS is on battery: when it counts down, and when it orders the shutdown. */
 import type { UpsRule, UpsStatus } from '../power.ts'
+import { nodeReserveSeconds } from '../shutdown/battery.ts'
 import { type Facts, type Outage, type RuleJobKind, type Stage, silenceGraceMs } from './outage.ts'
 
 /** Readings of several workers can come in the same moment, so two count as consecutive only this far apart. */
@@ -100,7 +101,7 @@ function findCountdownEnd({ countdown, status }: Outage, rule: UpsRule, { record
     case 'paused':
       return nowMs + countdown.leftMs
     case 'lost': {
-      const shutdownMs = record?.lastMeasured?.durationMs ?? rule.forceAfterMs
+      const shutdownMs = (record?.lastMeasured?.durationMs ?? rule.forceAfterMs) + nodeReserveSeconds * 1000
       const hasTime = !status.isBatteryLow && (status.runtimeSeconds ?? Infinity) * 1000 > rule.countdownMs + shutdownMs
       return hasTime ? nowMs + rule.countdownMs : nowMs
     }

@@ -115,7 +115,7 @@ export interface Facts {
   record: Pick<ShutdownRecord, 'phase' | 'orderedBy' | 'nodes' | 'lastMeasured'> | undefined
   /** The job of `Outage.order`, once it is stored. */
   job: (Pick<JobView, 'state' | 'endedAt'> & { cancelledBy?: Identity | undefined }) | undefined
-  /** The shutdown or start that runs right now, whoever has ordered it. */
+  /** The shutdown or start that runs right now, a person's or the rule's. */
   runningJob: RuleJobKind | undefined
   /** When the watcher's last poll was, if it found a cluster with quorum. */
   clusterSeenAtMs: number | undefined

@@ -65,8 +65,8 @@ test('a shutdown that takes longer than the battery and the rule allow is a warn
 
   expect(listValues(await harness.say('ups'), 'Warning')).toEqual([
     expect.stringContaining('any power cut begins the countdown at once'),
-    expect.stringContaining('The last shutdown took 9 min 30 s'),
-    expect.stringContaining('take 10 min 30 s together'),
+    expect.stringContaining('A shutdown needs about 10 min 30 s'),
+    expect.stringContaining('need about 11 min 30 s together'),
   ])
 })
 

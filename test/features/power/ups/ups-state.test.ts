@@ -55,7 +55,7 @@ describe('the UPS rule on battery', () => {
     expect(new PowerFailure().reads('battery').reads('stale', 22).outage?.page).toEqual({ state: 'due' })
   })
 
-  it('orders nothing beside the shutdown of a person, and takes over if that fails', () => {
+  it('orders nothing during the shutdown of a person, and takes over if that fails', () => {
     const failure = new PowerFailure()
     failure.facts.runningJob = 'shutdown'
     expect([failure.reads('low', 120).stage, failure.orders]).toEqual(['person-shuts-down', []])
