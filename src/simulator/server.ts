@@ -85,8 +85,8 @@ export async function startNodeServer(
   }
 }
 
-/** `closeAllConnections` leaves WebSockets open. */
-const upgradedSockets = new WeakMap<Server, Set<Duplex>>()
+/** `closeAllConnections` misses WebSockets, and connections in their TLS handshake, on which a node that is off would go on answering. */
+const openSockets = new WeakMap<Server, Set<Duplex>>()
 
 function makeServer(api: Api, node: () => SimNode): Server {
   const { certificate } = node()
@@ -96,12 +96,12 @@ function makeServer(api: Api, node: () => SimNode): Server {
   )
 
   const sockets = new Set<Duplex>()
-  upgradedSockets.set(server, sockets)
-  server.on('upgrade', (request, socket, head) => {
+  openSockets.set(server, sockets)
+  server.on('connection', (socket) => {
     sockets.add(socket)
     socket.on('close', () => sockets.delete(socket))
-    void acceptWebSocket(api, node(), request, socket, head)
   })
+  server.on('upgrade', (request, socket, head) => void acceptWebSocket(api, node(), request, socket, head))
 
   // A client may end the connection during the handshake.
   server.on('tlsClientError', () => {})
@@ -137,7 +137,7 @@ function stop(server: Server | undefined): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve())
     server.closeAllConnections()
-    for (const socket of upgradedSockets.get(server) ?? []) socket.destroy()
+    for (const socket of openSockets.get(server) ?? []) socket.destroy()
   })
 }
 

@@ -1,4 +1,6 @@
 /** A whole cluster goes down and comes up again. */
+import { once } from 'node:events'
+import { connect } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { cutPower, powerOn, shutDown } from '../../src/simulator/power.ts'
 import { isIdle, restoreCluster, saveCluster } from '../../src/simulator/saved-cluster.ts'
@@ -263,4 +265,19 @@ test('stopall, startall and a frozen HA guest answer as recorded', async () => {
   expect(comparedTasks).toEqual(['stopall', 'stopall', 'hastop', 'startall', 'startall'])
   await lab.pass(60)
   expect(lab.place('pve1').node.processes.has(100)).toBe(true)
+})
+
+test('a node that loses its power also drops a connection that has not finished its handshake', async () => {
+  const lab = await StillLab.start('9.2')
+  onTestFinished(() => lab.close())
+  const { hostname, port } = new URL(lab.sim.endpoints[0]!)
+  const socket = connect(Number(port), hostname).on('error', () => {})
+  onTestFinished(() => void socket.destroy())
+  await once(socket.resume(), 'connect')
+  // The server has accepted the first connection once it has answered on a later one.
+  await lab.call('GET', '/version', {}, 'pve1')
+
+  cutPower(lab.cluster, lab.place('pve1').node)
+
+  expect(await until(() => socket.destroyed, 'the end of the connection')).toBe(true)
 })
