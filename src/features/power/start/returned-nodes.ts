@@ -1,7 +1,7 @@
 /** Tells the nodes that have come back from a shutdown from those that are still going down, since both answer. */
 import { requestEach } from '../../../core/parallel.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../../proxmox/errors.ts'
-import type { Proxmox } from '../../../proxmox/port.ts'
+import type { ClusterStatus, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedNode, ShutdownRecord } from '../shutdown-record.ts'
 
 /** `without-api`: the cluster sees it, so it boots or shuts down. `silent`: nothing is seen of it. */
@@ -19,7 +19,7 @@ const goesDownWithinMs = 5 * 60_000
 const answerWithinMs = 5000
 
 export async function readClusterReturn(proxmox: Proxmox, record: ShutdownRecord): Promise<ClusterReturn> {
-  const status = await proxmox.clusterStatus().catch(ignoreSilence)
+  const status = await readBestStatus(proxmox).catch(ignoreSilence)
   if (!status) return { quorum: 'no-answer', nodes: record.nodes.map((node) => ({ ...node, state: 'silent' })) }
 
   // For a moment after its boot, a member of a cluster answers as if it were alone.
@@ -32,6 +32,16 @@ export async function readClusterReturn(proxmox: Proxmox, record: ShutdownRecord
     return { ...node, state }
   })
   return { quorum: isQuorate ? 'quorate' : 'not-quorate', nodes }
+}
+
+/** The first node to answer may have booted without its cluster network, while the others have quorum. */
+async function readBestStatus(proxmox: Proxmox): Promise<ClusterStatus> {
+  const first = await proxmox.clusterStatus()
+  if (first.cluster?.quorate !== false) return first
+
+  const seenByFirst = first.members.filter(({ local, online }) => local || online).map(({ name }) => name)
+  const others = await proxmox.otherStatuses(seenByFirst, { timeoutMs: answerWithinMs })
+  return others.find(({ cluster }) => cluster?.quorate) ?? first
 }
 
 async function readOnlineNode(proxmox: Proxmox, node: RecordedNode, record: ShutdownRecord): Promise<NodeReturn> {

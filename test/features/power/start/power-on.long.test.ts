@@ -12,7 +12,8 @@ import { StoppedSite } from './stopped-site.ts'
 async function startBmc(stopped: StoppedSite, node: string) {
   const bmc = await RedfishStandIn.start({
     get isOn() {
-      return stopped.site.describe().nodesOn.includes(node)
+      // A node that still shuts down has power.
+      return stopped.harness.sim.cluster.nodes.some(({ name, power }) => name === node && power !== 'off')
     },
     set isOn(_) {
       stopped.switched.push(node)
@@ -84,7 +85,8 @@ test('nodes that are still going down are powered on once they are off', async (
   await until(() => stopped.record.phase === 'starting' || undefined, 'the beginning of the start')
   await stopped.stopNodes()
 
-  expect((await starting).card.state).toBe('ok')
+  const { card } = await starting
+  expect([card.state, card.error]).toEqual(['ok', undefined])
   expect(stopped.switched.toSorted()).toEqual(['pve1', 'pve2', 'pve3'])
   expect(stopped.site.listKilled()).toEqual([])
 })

@@ -1,5 +1,6 @@
 /** `cluster start` with the real job runner, on a simulated cluster that was shut down. */
 import { expect, test } from 'vitest'
+import { cutNetwork } from '../../../../src/simulator/power.ts'
 import { until } from '../../../until.ts'
 import { listFields, StoppedSite } from './stopped-site.ts'
 
@@ -68,6 +69,20 @@ test.each(['8.4', '9.2'] as const)(
     expect([cephFlags, stopped.record.phase]).toEqual([['noscrub'], 'started'])
   },
 )
+
+test('a first node that boots without its cluster network does not hide the quorum of the others', async () => {
+  const stopped = await StoppedSite.open()
+  const { cluster } = stopped.harness.sim
+  cutNetwork(cluster, cluster.nodes[0]!)
+  stopped.pressPower('pve1')
+  await stopped.waitForBoot()
+  const { start } = await stopped.install()
+
+  const { card } = await start()
+
+  expect(card.title).toContain('is up without pve1')
+  expect(stopped.site.describe().running).toMatchObject({ app: 'pve2', build: 'pve3' })
+})
 
 test('without quorum it starts nothing, and names the nodes that are missing', async () => {
   const stopped = await StoppedSite.open()
