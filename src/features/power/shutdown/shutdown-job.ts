@@ -28,8 +28,8 @@ export const isFailedCall = (error: unknown): error is Error =>
 /** After a longer interruption, people may have put the cluster back to work. */
 const staleAfterMs = 15 * 60_000
 const heartbeatMs = 60_000
-/** A UPS that does not answer takes seconds to fail, so it is asked less often. */
-const upsValidForMs = { read: 1000, unknown: 30_000, 'not-configured': Number.POSITIVE_INFINITY }
+/** A UPS is asked in each round of a wait. One that does not answer takes seconds to fail, so it is asked less often. */
+const upsValidForMs = { read: 0, unknown: 30_000, 'not-configured': Number.POSITIVE_INFINITY }
 
 /** What the steps of one shutdown share: its record, and what the UPS has said last. */
 export class ShutdownJob {

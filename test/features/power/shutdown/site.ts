@@ -66,6 +66,7 @@ export async function openSimulator(options: SimOptions, drills: Partial<DrillSe
 export async function openSite(pve: SchemaVersion = '9.2', drills: Partial<DrillServices> = {}) {
   const simulator = await openSimulator({ pve }, drills)
   const site = await TwelveGuests.addTo(simulator.cluster, { cephFlag: 'norebalance' })
-  const waitUntilOff = () => until(() => site.describe().nodesOn.length === 0, 'all nodes to be off')
+  const waitUntilOff = () =>
+    until(() => simulator.cluster.nodes.every(({ power }) => power === 'off'), 'all nodes to be off')
   return { ...simulator, site, waitUntilOff }
 }
