@@ -53,6 +53,7 @@ const outsideOfChat: Record<string, string[]> = {
     'src/cluster/ceph/status/texts.ts next',
     'src/cluster/ceph/status/texts.ts unnamed',
     'src/cluster/ceph/noout.ts kept',
+    'src/features/power/start/texts.ts nooutKept',
   ],
   'Quorum does not manage CephFS': ['src/cluster/ceph/texts.ts pve-ceph-fs-'],
   'Quorum stops nothing on a layout of Ceph that it does not understand': ['src/cluster/ceph/texts.ts'],

@@ -6,6 +6,7 @@ import { createProgram } from '../../src/app/cli/program.ts'
 import { describeArg } from '../../src/core/args.ts'
 import type { Catalogue, Entry } from '../../src/core/catalogue.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { takesAt } from '../../src/core/parsing/at-argument.ts'
 import { assignArguments, type Token, tokenize } from '../../src/core/parsing/parse.ts'
 
 const root = fileURLToPath(new URL('../../', import.meta.url))
@@ -164,7 +165,10 @@ function faultOfWhole({ entry, rest }: { entry: Entry; rest: readonly Token[] })
 function faultOfNamed({ entry, rest }: { entry: Entry; rest: readonly Token[] }): string | undefined {
   const named = rest.map(({ text }) => /^([a-z]+):(.+)$/.exec(text)).filter((match) => match !== null)
   const shape = entry.command.args.shape
-  const odd = named.find(([, name]) => !(name! in shape) && name !== 'cluster' && name !== 'vm' && name !== 'ct')
+  const commonNames = ['cluster', 'vm', 'ct']
+  if (takesAt(entry.command)) commonNames.push('at')
+
+  const odd = named.find(([, name]) => !(name! in shape) && !commonNames.includes(name!))
   if (odd) return `${entry.path}: no argument ${odd[1]}`
   return faultOfValues(entry, Object.fromEntries(named.map(([, name, value]) => [name!, value!])))
 }
