@@ -37,6 +37,9 @@ const otherUsePattern =
 /** "Schedule a reboot" says no more than the time does. */
 const schedulingPattern = /(?<=^|\s)(?:schedule|programa|programar|agenda|agendar)(?=\s)/i
 
+/** It begins only at the first mark of a run, so that a long run is read once. */
+const finalPunctuationPattern = /(?<![,.;!?])[,.;!?]*$/
+
 const speaksOfTime = (word: Word): boolean =>
   word.term === 'later' || word.thing?.kind === 'time' || word.thing?.kind === 'duration' || isLooseTimeWord(word)
 
@@ -72,7 +75,7 @@ export function findTimeOfChange({ text, words }: Sentence): TimeOfChange | unde
       if (otherUsePattern.test(plain(before)) || isToldAsPast(endIndex, words)) return undefined
 
       // The punctuation stays, since it separates the clauses around the time.
-      const punctuation = /[,.;!?]*$/.exec(last[0])![0]
+      const punctuation = finalPunctuationPattern.exec(last[0])![0]
       const rest = `${before}${punctuation}${text.slice(endIndex)}`.replace(schedulingPattern, '')
       return { at, rest, isInOtherClause: isInOtherClause(before.length, endIndex, words) }
     }
@@ -81,7 +84,7 @@ export function findTimeOfChange({ text, words }: Sentence): TimeOfChange | unde
 }
 
 function readTime(run: string): string | undefined {
-  const typed = run.replace(/[,.;!?]+$/, '').replace(/["“”«»¿¡]/g, '')
+  const typed = run.replace(finalPunctuationPattern, '').replace(/["“”«»¿¡]/g, '')
   const at = typed.replace(introductionPattern, '')
 
   // Only "at" makes an hour of `6` or `22h`, and "on saturdays" is more than one time.
