@@ -19,7 +19,7 @@ const es: typeof en = {
   person: 'El clúster {cluster} no responde porque alguien pidió apagarlo, el {time}.',
   ups: 'El clúster {cluster} no responde porque Quorum lo apagó el {time}: su UPS funcionaba con batería.',
   hint: 'Para dejarlo como estaba: `cluster start`',
-  button: 'Arrancar el clúster',
+  button: 'Encender el clúster',
 }
 
 export const isPowerJob = ({ worker }: { worker: string }): boolean =>

@@ -28,7 +28,7 @@ async function openStory(pve: NonNullable<SimOptions['pve']>, language: Language
 
 const stories = [
   { pve: '9.2', language: 'en', status: 'status', reason: 'its UPS was on battery', button: 'Start the cluster' },
-  { pve: '8.4', language: 'es', status: 'estado', reason: 'su UPS funcionaba con', button: 'Arrancar el clúster' },
+  { pve: '8.4', language: 'es', status: 'estado', reason: 'su UPS funcionaba con', button: 'Encender el clúster' },
 ] as const
 
 test.concurrent.for(stories)(

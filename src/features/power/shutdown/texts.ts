@@ -180,7 +180,7 @@ const es: Same<typeof en> = {
     forceOne: 'Forzar {name}',
     forceMany: 'Forzar {count} guests',
     cancelButton: 'Cancelar el apagado',
-    startButton: 'Iniciar el clúster',
+    startButton: 'Encender el clúster',
     continueButton: 'Continuar el apagado',
     unfinished: 'El apagado no terminó',
     nextSteps: 'Para dejar todo como estaba: `cluster start`. Para terminar el apagado: `cluster shutdown`',

@@ -194,7 +194,7 @@ export const upsTexts: Bilingual<typeof en> = {
       backText: 'No informó su estado durante un tiempo, a partir de las {time}.',
       backNotice: 'El UPS de {cluster} volvió a responder a las {time}',
     },
-    buttons: { abort: 'Abortar', shutdown: 'Apagar el clúster', start: 'Iniciar el clúster', job: 'Ver el trabajo' },
+    buttons: { abort: 'Abortar', shutdown: 'Apagar el clúster', start: 'Encender el clúster', job: 'Ver el trabajo' },
     abort: {
       aborted: '{who} abortó el apagado de {cluster}',
       'aborted-before': '{who} ya abortó el apagado de {cluster}',
