@@ -201,11 +201,12 @@ test('a real power loss right after a drill pages, and the drill changes no earl
   await setPower('pve1', 'off')
   await until(() => called('trigger') === 1, 'the pager')
   await setPower('pve1', 'on')
-  // The last line in the thread of the incident.
+  // The thread of the incident ends with this line and with the verdict on the node, in either order.
   const isEnd = ({ title }: Message) => title.endsWith(': resolve')
   const { message: earlier } = await world.chat.card(isEnd, 'the end of the incident', 'ops')
   await world.waitUntilHealthy()
   const ofEarlier = async () => (await incidentMessages()).filter(({ incident }) => incident === earlier.incident)
+  await until(async () => (await ofEarlier()).some(({ title }) => title.startsWith('pve1 went down')), 'the verdict')
   const before = await ofEarlier()
 
   const card = await world.orderDrill('drill run pve1 kind:power')
