@@ -5,8 +5,9 @@
 import { fill, type Language } from '../../core/language.ts'
 import type { Need } from '../../core/needs.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
-import type { ChangeEffect, Outcome, Results, RunContext, WorkerWords } from '../../core/worker.ts'
+import type { Outcome, Results, RunContext, WorkerWords } from '../../core/worker.ts'
 import { readPresence } from '../nodes/node-presence.ts'
+import { buildFlagChange } from './flags.ts'
 import { readCeph } from './read.ts'
 import { describeRedundancy, judgeRedundancy } from './redundancy.ts'
 import { statusTexts } from './status/texts.ts'
@@ -48,23 +49,13 @@ const election = { everyMs: 2000, withinMs: 60_000 }
 
 const isSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
 
-function flagChange(proxmox: ProxmoxWriterPort, action: 'set' | 'unset'): ChangeEffect {
-  const value = action === 'set'
-  return {
-    call: 'PUT /cluster/ceph/flags/noout',
-    id: `noout=${Number(value)}`,
-    isDone: async () => (await isSet(proxmox)) === value,
-    send: () => proxmox.setCephFlag('noout', value),
-  }
-}
-
 /** Sets the flag, once for a job or a part. Its worker needs `cleanUpNoout` and `listNooutLeftovers`. */
 export async function setNoout({ payload, proxmox, step, change }: Context): Promise<NooutOwner> {
   const owner = await step<NooutOwner>('noout', async () => ((await isSet(proxmox)) ? 'person' : 'job'))
   if (owner === 'person') return owner
 
   await step('noout', async () => payload.node, 3)
-  await change('noout', flagChange(proxmox, 'set'), 2)
+  await change('noout', buildFlagChange(proxmox, 'noout', 'set'), 2)
   return owner
 }
 
@@ -76,7 +67,7 @@ export async function releaseNoout(
   if (owner === 'nobody') return { fields: [], warnings: [] }
 
   const { isWhole, text } = await context.step('redundancy', () => waitForRedundancy(context))
-  if (owner === 'job') await context.change('redundancy', flagChange(context.proxmox, 'unset'), 2)
+  if (owner === 'job') await context.change('redundancy', buildFlagChange(context.proxmox, 'noout', 'unset'), 2)
 
   const value = `${text} ${nooutTexts[context.job.language][owner]}`
   if (isWhole) return { fields: [{ name: 'Ceph', value }], warnings: [] }
@@ -131,7 +122,7 @@ export async function cleanUpNoout(
   if (part === undefined || (await findAbsentNode(proxmox, results, part)) !== undefined) return
 
   await until(() => isSet(proxmox), election)
-  await change('redundancy', flagChange(proxmox, 'unset'), 3)
+  await change('redundancy', buildFlagChange(proxmox, 'noout', 'unset'), 3)
 }
 
 /** A line for the card if the job has left its flag, on purpose or not. */

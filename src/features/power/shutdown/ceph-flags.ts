@@ -1,3 +1,4 @@
+import { buildFlagChange } from '../../../cluster/ceph/flags.ts'
 import { readCeph } from '../../../cluster/ceph/read.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
 import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
@@ -46,10 +47,7 @@ export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
     await shutdown.save()
 
     for (const flag of missing) {
-      const isDone = async () => (await proxmox.cephFlags(options)).includes(flag)
-      const send = () => proxmox.setCephFlag(flag, true, options)
-      const call = `PUT /cluster/ceph/flags/${flag}`
-      await change('ceph', { call, id: `${flag}=1`, isDone, send }, shutdownFlags.indexOf(flag) + 2)
+      await change('ceph', buildFlagChange(proxmox, flag, 'set', options), shutdownFlags.indexOf(flag) + 2)
     }
 
     const set = await proxmox.cephFlags(options)

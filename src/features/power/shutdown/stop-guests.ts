@@ -20,7 +20,7 @@ import { EndedEarly, type ShutdownJob } from './shutdown-job.ts'
 import { requireSameBoot, type SeenNode } from './stop-nodes.ts'
 
 export interface StoppedGuests {
-  /** The guests that were not seen to stop, and go down with their node. */
+  /** The guests that may still run, and go down with their node. */
   leftVmids: number[]
   waitedForPersonMs: number
   warnings: string[]

@@ -45,7 +45,7 @@ const en = {
     startedSince: 'The cluster has been started since.',
     checkNodes: 'Check these nodes at their console, and shut them down there: {nodes}.',
     forced: 'Stopped by force, so unsaved data is lost: {guests}.',
-    leftToNodes: 'Not seen to stop, and left to the shutdown of their node: {guests}.',
+    leftToNodes: 'These may still be running, and go down with their node: {guests}.',
     hurried: 'The battery was too short for the start order, so the remaining guests were shut down together.',
     backupAborted: 'The backup that ran on {node} was aborted to save battery.',
     flagsNotSet: "Ceph's flags could not be set. Ceph may move data if a node returns much later than the others.",

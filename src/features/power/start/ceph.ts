@@ -1,4 +1,5 @@
 /** Waits until Ceph serves its data again, and clears the flags that the shutdown has set. */
+import { buildFlagChange } from '../../../cluster/ceph/flags.ts'
 import { readCeph } from '../../../cluster/ceph/read.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
@@ -35,9 +36,7 @@ export async function restoreCeph(
   const keptFlags = cephFlags.filter((flag) => flag === 'noout' && keepsNoout)
   const clearedFlags = cephFlags.filter((flag) => !keptFlags.includes(flag))
   for (const [index, flag] of clearedFlags.entries()) {
-    const isDone = async () => !(await context.proxmox.cephFlags()).includes(flag)
-    const send = () => context.proxmox.setCephFlag(flag, false)
-    await context.change('ceph', { call: `PUT /cluster/ceph/flags/${flag}`, id: `${flag}=0`, isDone, send }, 3 + index)
+    await context.change('ceph', buildFlagChange(context.proxmox, flag, 'unset'), 3 + index)
   }
 
   const setFlags = await context.proxmox.cephFlags()

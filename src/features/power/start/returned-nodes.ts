@@ -62,7 +62,7 @@ export async function readBoot(proxmox: Proxmox, node: string): Promise<{ atSeco
   return { atSeconds: nowSeconds - uptime, uptimeSeconds: uptime }
 }
 
-/** A node with a wrong certificate has answered, and waiting does not mend that. */
+/** A node with a wrong certificate has answered, and waiting does not fix that. */
 function ignoreSilence(error: unknown): undefined {
   if (error instanceof CertificateMismatch || error instanceof CertificateUntrusted) throw error
   return undefined

@@ -1,0 +1,18 @@
+import type { ChangeEffect } from '../../core/worker.ts'
+import type { CallOptions, ProxmoxWriter } from '../../proxmox/port.ts'
+
+/** The change that sets or clears one flag of Ceph, for `change` of a worker. */
+export function buildFlagChange(
+  proxmox: ProxmoxWriter,
+  flag: string,
+  action: 'set' | 'unset',
+  options?: CallOptions,
+): ChangeEffect {
+  const value = action === 'set'
+  return {
+    call: `PUT /cluster/ceph/flags/${flag}`,
+    id: `${flag}=${Number(value)}`,
+    isDone: async () => (await proxmox.cephFlags(options)).includes(flag) === value,
+    send: () => proxmox.setCephFlag(flag, value, options),
+  }
+}
