@@ -1,12 +1,10 @@
 import { z } from 'zod'
+import { armEffect, disarmEffect, isArmed, isDisarmedWith, readArming } from '../../src/cluster/ha/arming.ts'
 import { reads } from '../../src/core/needs.ts'
-import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Disarming waits for the HA service of every node, and while a guest is being fenced, recovered or moved. */
 const doneWithinMs = 180_000
-/** The HA state changes only in the manager's next round. */
-const showsWithinMs = 25_000
 
 /**
  * Arms or disarms HA in the whole cluster. Proxmox answers OK before anything has happened, so the job waits until the HA
@@ -44,37 +42,23 @@ export default defineWorker({
     },
   },
   async run({ payload, proxmox, change, step, until, say, expectChanges }) {
-    const isArming = payload.to === 'armed'
-    const finalStates = isArming ? ['armed', 'standby'] : ['disarmed']
-    const acceptedStates = isArming ? finalStates : ['disarmed', 'disarming']
-
-    async function isInState(states: readonly string[]): Promise<boolean> {
-      const { state, mode } = await readFencing(proxmox)
-      return states.includes(state) && (payload.to === 'armed' || mode === payload.mode)
+    async function isAsWanted(): Promise<boolean> {
+      const arming = await readArming(proxmox)
+      return payload.to === 'armed' ? isArmed(arming) : isDisarmedWith(payload.mode, arming)
     }
 
     // HA stays disarmed on purpose after this job, until somebody arms it.
     await expectChanges([{ kinds: ['ha.disarmed', 'ha.armed'], remains: true }], { forMs: doneWithinMs })
-    await change('ask', {
-      call: `POST /cluster/ha/status/${isArming ? 'arm-ha' : 'disarm-ha'}`,
-      isDone: () => isInState(acceptedStates),
-      send: () => (payload.to === 'armed' ? proxmox.armHa() : proxmox.disarmHa(payload.mode)),
-      showsWithinMs,
-    })
+    await change('ask', payload.to === 'armed' ? armEffect(proxmox) : disarmEffect(proxmox, payload.mode))
 
     return step('done', async () => {
-      const checkDone = async () => ((await isInState(finalStates).catch(() => false)) ? true : undefined)
+      const checkDone = async () => ((await isAsWanted().catch(() => false)) ? true : undefined)
       const isDone = await until(checkDone, { everyMs: 1000, withinMs: doneWithinMs })
       if (isDone) return { values: { now: say(payload.to) } }
 
-      const { state } = await readFencing(proxmox)
+      const { state } = await readArming(proxmox)
       return { values: { now: say('asked') }, warnings: [say('late', { state })] }
     })
   },
-  leftovers: async ({ proxmox, say }) => [say('left', { state: (await readFencing(proxmox)).state })],
+  leftovers: async ({ proxmox, say }) => [say('left', { state: (await readArming(proxmox)).state })],
 })
-
-async function readFencing(proxmox: ProxmoxWriterPort): Promise<{ state: string; mode: string | undefined }> {
-  const entry = (await proxmox.haStatus()).find(({ type }) => type === 'fencing')
-  return { state: entry?.armedState ?? 'unknown', mode: entry?.resourceMode }
-}

@@ -1,5 +1,6 @@
 /** What the card of a shutdown says in the end. */
 import { listNames } from '../../../cluster/guests/selection.ts'
+import { findArming } from '../../../cluster/ha/arming.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
 import { commandButton, type Field, type Tone } from '../../../core/message.ts'
@@ -8,7 +9,6 @@ import type { Outcome, Results } from '../../../core/worker.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { shutdownFlags } from './ceph-flags.ts'
 import { clusterButton, questionLine } from './force-question.ts'
-import { findDisarmMode } from './release-ha.ts'
 import type { EndedEarly, ShutdownContext } from './shutdown-job.ts'
 import type { NodeEnd } from './stop-nodes.ts'
 
@@ -140,7 +140,7 @@ export async function listLeftovers(
   if (!resources) lines.push(say('leftUnknown'))
   if (off.length > 0) lines.push(say('leftOff', { guests: listNames(off, words) }))
   if ('ha' in results && !('guests' in results)) lines.push(say('leftStopping'))
-  if (findDisarmMode(entries) !== undefined) lines.push(say('leftDisarmed'))
+  if (findArming(entries).mode !== undefined) lines.push(say('leftDisarmed'))
   if ('guests' in results && setFlags.length > 0) lines.push(`Ceph: ${say('flagsSet', { flags: setFlags.join(', ') })}`)
   if ('nodes' in results) lines.push(say('leftNodes'))
   return [...lines, say('nextSteps')]

@@ -1,5 +1,6 @@
 /** Keeps HA from starting guests again, and from fencing the nodes that lose quorum on the way. */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { armEffect, disarmEffect, findArming, isDisarmedWith, readArming } from '../../../cluster/ha/arming.ts'
 import { Refused } from '../../../core/errors.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
@@ -16,29 +17,22 @@ export type HaRoute = 'direct' | 'through-ha' | 'with-node'
 
 /** Disarming waits for the HA service of every node, and while a guest is being fenced, recovered or moved. */
 const disarmsWithinMs = { mains: 300_000, battery: 60_000 }
-/** The HA state changes only in the manager's next round. */
-const showsWithinMs = 25_000
 const everyMs = 500
-
-const findFencing = (entries: readonly HaEntry[]) => entries.find(({ type }) => type === 'fencing')
-
-/** `ignore` or `freeze`, while HA is disarmed or being disarmed. */
-export const findDisarmMode = (entries: readonly HaEntry[]): string | undefined => findFencing(entries)?.resourceMode
 
 /** @param policy the `shutdown_policy` of the datacenter */
 export function judgeHa(entries: readonly HaEntry[], policy: string | undefined): HaCase {
   // Without resources there may be no manager that would take a command.
   if (!entries.some(({ type }) => type === 'service')) return 'unused'
 
-  const fencing = findFencing(entries)
-  if (!fencing) return 'stops-guests'
+  const { state, mode } = findArming(entries)
+  if (state === 'unknown') return 'stops-guests'
 
   // With these policies a node that shuts down takes its watchdog again, and waits for ever for a disarmed HA to take its guests.
   const waitsForHa = policy === 'freeze' || policy === 'migrate'
-  if (waitsForHa) return fencing.resourceMode === undefined ? 'stops-guests' : 'must-be-armed'
+  if (waitsForHa) return mode === undefined ? 'stops-guests' : 'must-be-armed'
 
-  if (fencing.resourceMode === undefined) return 'armed'
-  return fencing.resourceMode === 'ignore' ? 'ignoring' : 'frozen'
+  if (mode === undefined) return 'armed'
+  return mode === 'ignore' ? 'ignoring' : 'frozen'
 }
 
 /** @throws Refused if somebody has disarmed HA in a way that would harm its guests or nodes */
@@ -49,7 +43,7 @@ export function refuseHarmfulDisarm(found: HaCase): asserts found is Exclude<HaC
 
 /** @throws Refused if HA cannot be made ready, but never on battery */
 export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute; warnings: string[] }> {
-  const { proxmox, step, say } = shutdown.context
+  const { proxmox, step, change, say } = shutdown.context
   const readCase = async () => {
     const [entries, { shutdownPolicy }] = await Promise.all([proxmox.haStatus(), proxmox.clusterOptions()])
     const found = judgeHa(entries, shutdownPolicy)
@@ -65,7 +59,7 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute
 
   try {
     // A disarmed HA ignores a request for the other mode.
-    if (found === 'frozen' || found === 'must-be-armed') await arm(shutdown)
+    if (found === 'frozen' || found === 'must-be-armed') await change('ha', armEffect(proxmox), 3)
     if (found === 'must-be-armed') return { route: 'through-ha', warnings: [say('haArmed')] }
 
     if (found !== 'ignoring') await disarm(shutdown)
@@ -74,16 +68,9 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute
   } catch (error) {
     if (!shutdown.battery || !isFailedCall(error)) throw error
 
-    const isIgnoring = findDisarmMode(await proxmox.haStatus().catch(() => [])) === 'ignore'
+    const isIgnoring = findArming(await proxmox.haStatus().catch(() => [])).mode === 'ignore'
     return { route: isIgnoring ? 'direct' : 'with-node', warnings: [say('haNotDisarmed')] }
   }
-}
-
-async function arm({ context }: ShutdownJob): Promise<void> {
-  const { proxmox, change } = context
-  const isDone = async () => findDisarmMode(await proxmox.haStatus()) === undefined
-  const send = () => proxmox.armHa()
-  await change('ha', { call: 'POST /cluster/ha/status/arm-ha', isDone, send, showsWithinMs }, 3)
 }
 
 /** HA takes requests in their order, so this may follow one to arm it at once. */
@@ -91,10 +78,7 @@ async function disarm(shutdown: ShutdownJob): Promise<void> {
   const { proxmox, change } = shutdown.context
   shutdown.record.haChange = 'disarmed'
   await shutdown.save()
-
-  const isDone = async () => findDisarmMode(await proxmox.haStatus()) === 'ignore'
-  const send = () => proxmox.disarmHa('ignore')
-  await change('ha', { call: 'POST /cluster/ha/status/disarm-ha', isDone, send, showsWithinMs }, 4)
+  await change('ha', disarmEffect(proxmox, 'ignore'), 4)
 }
 
 async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
@@ -105,8 +89,7 @@ async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
     await shutdown.refresh()
     if (shutdown.battery && Date.now() - beganAtMs > disarmsWithinMs.battery) return 'late'
 
-    const fencing = findFencing(await proxmox.haStatus())
-    return fencing?.armedState === 'disarmed' && fencing.resourceMode === 'ignore' ? 'disarmed' : undefined
+    return isDisarmedWith('ignore', await readArming(proxmox)) ? 'disarmed' : undefined
   }
   const result = await until(check, { everyMs, withinMs: disarmsWithinMs.mains })
   if (result !== 'disarmed') throw new Refused('ha-not-disarmed')

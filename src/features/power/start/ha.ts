@@ -1,6 +1,6 @@
 /** Gives the guests back to HA. That comes last, because HA ignores the start order and recovers the guests of missing nodes. */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
-import type { Proxmox } from '../../../proxmox/port.ts'
+import { armEffect, readArming } from '../../../cluster/ha/arming.ts'
 import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
 import { requirePower, type StartContext, waitUntil } from './context.ts'
 import { listVmids, type Obstacle, readStoppedByHa } from './guests.ts'
@@ -13,8 +13,6 @@ export type HaResult = 'untouched' | 'armed' | 'not-armed-yet' | 'restored' | 'h
 
 /** After a boot, the HA manager may wait two minutes for its lock. */
 const armsWithinMs = 4 * 60_000
-/** The HA state changes only in the manager's next round. */
-const showsWithinMs = 25_000
 
 export async function restoreHa(
   context: StartContext,
@@ -34,25 +32,13 @@ export async function restoreHa(
     return 'restored'
   }
 
-  const mode = await readDisarmMode(context.proxmox)
+  const { mode } = await readArming(context.proxmox)
   if (mode === 'freeze') return 'untouched'
   if (mode === 'ignore' && listManaged('no-storage').length > 0) return 'held'
-  return arm(context)
-}
 
-async function readDisarmMode(proxmox: Proxmox): Promise<string> {
-  const fencing = (await proxmox.haStatus()).find(({ type }) => type === 'fencing')
-  const isArmed = fencing?.armedState === 'armed' || fencing?.armedState === 'standby'
-  return isArmed ? 'armed' : (fencing?.resourceMode ?? 'unknown')
-}
-
-async function arm(context: StartContext): Promise<HaResult> {
-  const { proxmox, change } = context
-  const isArmed = async () => (await readDisarmMode(proxmox)) === 'armed'
-
-  const call = 'POST /cluster/ha/status/arm-ha'
-  await change('ha', { call, isDone: isArmed, send: () => proxmox.armHa(), showsWithinMs }, 2)
-  return (await waitUntil(context, isArmed, armsWithinMs)) ? 'armed' : 'not-armed-yet'
+  const effect = armEffect(context.proxmox)
+  await context.change('ha', effect, 2)
+  return (await waitUntil(context, effect.isDone, armsWithinMs)) ? 'armed' : 'not-armed-yet'
 }
 
 /** A guest cannot be started through a node that is off, but HA can be told to run it. */

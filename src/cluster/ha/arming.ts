@@ -1,0 +1,45 @@
+/** The requests that arm and disarm HA. Proxmox answers them with OK before anything has happened. */
+import type { ProxmoxWriterPort } from '../../core/ports.ts'
+import type { ChangeEffect } from '../../core/worker.ts'
+import type { HaEntry } from '../../proxmox/port.ts'
+
+type DisarmMode = 'freeze' | 'ignore'
+
+export interface Arming {
+  /** `armed`, `standby`, `disarming` or `disarmed`. A version that cannot disarm HA has `unknown`. */
+  state: string
+  /** `ignore` or `freeze`, while HA is disarmed or being disarmed. */
+  mode: string | undefined
+}
+
+/** The HA state changes only in the manager's next round. */
+const showsWithinMs = 25_000
+
+export function findArming(entries: readonly HaEntry[]): Arming {
+  const fencing = entries.find(({ type }) => type === 'fencing')
+  return { state: fencing?.armedState ?? 'unknown', mode: fencing?.resourceMode }
+}
+
+export const readArming = async (proxmox: Pick<ProxmoxWriterPort, 'haStatus'>): Promise<Arming> =>
+  findArming(await proxmox.haStatus())
+
+/** In `standby`, HA is armed and has nothing to do. */
+export const isArmed = ({ state }: Arming): boolean => state === 'armed' || state === 'standby'
+
+export const isDisarmedWith = (wanted: DisarmMode, { state, mode }: Arming): boolean =>
+  state === 'disarmed' && mode === wanted
+
+export const armEffect = (proxmox: ProxmoxWriterPort): ChangeEffect => ({
+  call: 'POST /cluster/ha/status/arm-ha',
+  isDone: async () => isArmed(await readArming(proxmox)),
+  send: () => proxmox.armHa(),
+  showsWithinMs,
+})
+
+/** It is done once HA has begun to disarm. */
+export const disarmEffect = (proxmox: ProxmoxWriterPort, mode: DisarmMode): ChangeEffect => ({
+  call: 'POST /cluster/ha/status/disarm-ha',
+  isDone: async () => (await readArming(proxmox)).mode === mode,
+  send: () => proxmox.disarmHa(mode),
+  showsWithinMs,
+})
