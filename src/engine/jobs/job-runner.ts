@@ -2,10 +2,8 @@ import { type Job, UnrecoverableError, WaitingError, type Worker } from 'bullmq'
 import type { Catalogue } from '../../core/catalogue.ts'
 import { Cancelled, LostJob, Refused, Unavailable } from '../../core/errors.ts'
 import { isForRoot } from '../../core/needs.ts'
-import type { RunHistory } from '../../core/orders/due.ts'
 import { announceDueStart } from '../../core/orders/notify.ts'
-import type { Replanned } from '../../core/orders/replan.ts'
-import { isBeforeDue, isLate } from '../../core/orders/schedule.ts'
+import { isBeforeDue } from '../../core/orders/schedule.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
 import { postpone, repeatAfterReconnect, startQueueWorker } from '../store/queues.ts'
@@ -20,12 +18,12 @@ import { endJob, showState } from './job-end.ts'
 import { type JobService, jobsQueue } from './job-service.ts'
 import { type JobEvent, transition } from './job-state.ts'
 import type { Locks } from './locks.ts'
+import { mayHaveActed, type Planning, planAgain } from './plan-again.ts'
 import { Run } from './run.ts'
-import type { RunPorts } from './run-options.ts'
 import { type JobRecord, readyAtOf, type StoredRun } from './runs.ts'
 import type { RedisTaskBoard } from './task-board.ts'
 
-export interface JobRunnerOptions {
+export interface JobRunnerOptions extends Planning {
   redis: Redis
   /** A connection of its own, on which requests to cancel arrive. */
   subscriber: Redis
@@ -33,14 +31,11 @@ export interface JobRunnerOptions {
   catalogue: Catalogue
   jobs: JobService
   locks: Locks
-  ports: RunPorts
   /** @throws Refused `unknown-cluster` */
   proxmox(cluster: string): ProxmoxWriterPort
   board(cluster: string): RedisTaskBoard
   /** Undefined if the requester may still run this job. */
   whyNotAllowed(record: JobRecord): Promise<Refused | undefined>
-  /** Plans a job again, right before its first change. Absent: it runs as it was ordered. */
-  replan?(record: JobRecord, mayGoOn: () => Promise<void>, history: RunHistory): Promise<Replanned>
   /** Logs a bug and returns the id under which the log has it. */
   report(error: unknown, about: Record<string, unknown>): string
   log: { info(about: object, text: string): void; error(about: object, text: string): void }
@@ -176,17 +171,11 @@ export class JobRunner {
     const endedInAudit = await auditedEnds?.of(id)
     const proxmox = () => this.#options.proxmox(record.cluster)
     const board = this.#options.board(record.cluster)
-    const hasBegun = stored.hasBegun || (await this.#mayHaveActed(id))
+    const hasBegun = stored.hasBegun || (await mayHaveActed(id, ports))
 
     const run = new Run({ record, stored, worker, endedInAudit, hasBegun, proxmox, board, token, ports })
     if (endedInAudit === 'cancelled') run.abort(new Cancelled(id))
     return run
-  }
-
-  /** A process that keeps no list of the jobs that have acted must assume it of every job. */
-  async #mayHaveActed(id: string): Promise<boolean> {
-    const { actedJobs } = this.#options.ports
-    return actedJobs === undefined || (await actedJobs.of(id)) !== undefined
   }
 
   async #read(job: Job, token: string): Promise<StoredRun> {
@@ -248,7 +237,7 @@ export class JobRunner {
       })
       this.#requireReadable(record)
 
-      const planned = await this.#planAgain(run)
+      const planned = await planAgain(run, this.#options)
       if (planned.type !== 'may-run') return planned
 
       await run.audit('started')
@@ -282,43 +271,6 @@ export class JobRunner {
   #requireReadable({ worker, payload, line, askedAt }: JobRecord): void {
     const isReadable = this.#options.catalogue.worker(worker)!.payload.safeParse(payload).success
     if (askedAt === undefined || !isReadable) throw new Refused('decide-again', { line })
-  }
-
-  /** Plans a job again before its first change. One that is continued after a crash keeps the plan that it has. */
-  async #planAgain(run: Run): Promise<JobEvent | { type: 'may-run' }> {
-    if (await this.#keepsPlan(run)) return { type: 'may-run' }
-
-    const mayGoOn = async () => {
-      run.signal.throwIfAborted()
-      await run.requireOwner()
-    }
-    const planned = await this.#options.replan?.(run.record, mayGoOn, run.mayHaveLostSteps ? 'lossy' : 'complete')
-
-    if (planned?.kind === 'go') {
-      // Storing the plan checks that this process still owns the job.
-      run.signal.throwIfAborted()
-      await run.usePlan(planned.job)
-      return { type: 'may-run' }
-    }
-
-    await mayGoOn()
-    if (planned?.kind === 'replaced') return { type: 'plan-changed' }
-    if (planned?.kind === 'answered') return { type: 'answered', answer: planned.answer }
-    return { type: 'may-run' }
-  }
-
-  async #keepsPlan(run: Run): Promise<boolean> {
-    const { record } = run
-
-    // A scheduled job that has only read so far must not make its first change hours after its time.
-    if (isLate(record, this.#options.ports.now())) {
-      return (await this.#mayHaveActed(record.id)) || (await run.mustRestore())
-    }
-
-    // A scheduled job asks if its new plan differs, so a change that it has made before a loss is not added again.
-    if (record.dueAtMs !== undefined && record.isCumulative) return run.hasBegun
-
-    return (await run.keepsPlanAfterLoss()) || run.hasBegun || (await run.canResume())
   }
 
   /**

@@ -1,0 +1,53 @@
+/** Plans a job again before its first change. One that is continued after a crash keeps the plan that it has. */
+import type { RunHistory } from '../../core/orders/due.ts'
+import type { Replanned } from '../../core/orders/replan.ts'
+import { isLate } from '../../core/orders/schedule.ts'
+import type { JobEvent } from './job-state.ts'
+import type { Run } from './run.ts'
+import type { RunPorts } from './run-options.ts'
+import type { JobRecord } from './runs.ts'
+
+export interface Planning {
+  ports: RunPorts
+  /** Absent: a job runs as it was ordered. */
+  replan?(record: JobRecord, mayGoOn: () => Promise<void>, history: RunHistory): Promise<Replanned>
+}
+
+export async function planAgain(run: Run, planning: Planning): Promise<JobEvent | { type: 'may-run' }> {
+  if (await keepsPlan(run, planning.ports)) return { type: 'may-run' }
+
+  const mayGoOn = async () => {
+    run.signal.throwIfAborted()
+    await run.requireOwner()
+  }
+  const planned = await planning.replan?.(run.record, mayGoOn, run.mayHaveLostSteps ? 'lossy' : 'complete')
+
+  if (planned?.kind === 'go') {
+    // Storing the plan checks that this process still owns the job.
+    run.signal.throwIfAborted()
+    await run.usePlan(planned.job)
+    return { type: 'may-run' }
+  }
+
+  await mayGoOn()
+  if (planned?.kind === 'replaced') return { type: 'plan-changed' }
+  if (planned?.kind === 'answered') return { type: 'answered', answer: planned.answer }
+  return { type: 'may-run' }
+}
+
+async function keepsPlan(run: Run, ports: RunPorts): Promise<boolean> {
+  const { record } = run
+
+  // A scheduled job that has only read so far must not make its first change hours after its time.
+  if (isLate(record, ports.now())) return (await mayHaveActed(record.id, ports)) || (await run.mustRestore())
+
+  // A scheduled job asks if its new plan differs, so a change that it has made before a loss is not added again.
+  if (record.dueAtMs !== undefined && record.isCumulative) return run.hasBegun
+
+  return (await run.keepsPlanAfterLoss()) || run.hasBegun || (await run.canResume())
+}
+
+/** A process that keeps no list of the jobs that have acted must assume it of every job. */
+export async function mayHaveActed(id: string, { actedJobs }: RunPorts): Promise<boolean> {
+  return actedJobs === undefined || (await actedJobs.of(id)) !== undefined
+}
