@@ -25,6 +25,7 @@ import { scanKeys } from '../../engine/store/scan.ts'
 import { describeState, incidentTitle } from '../../features/incidents/cards/incident-card.ts'
 import { createReader } from '../../features/incidents/cards/incident-lines.ts'
 import { cardKey } from '../../features/incidents/cards/post-incident.ts'
+import { buildOutageMessage, isSilence } from '../../features/power/planned-outage.ts'
 import { withCache } from '../../proxmox/cache.ts'
 import type { Runtime } from '../runtime.ts'
 
@@ -118,6 +119,11 @@ export class HomeReader {
     const key = JSON.stringify([cluster, locale, rights])
     const reading = this.#statuses.get(key, () => this.#askStatus(order))
     const status = await withTimeLimit(statusTimeoutMs, reading).catch(() => undefined)
+    if (status && !isSilence(status.message.error?.code)) return status
+
+    const outage = await buildOutageMessage(services.power, cluster, locale)
+    if (outage) return { message: outage, readAt: services.now() }
+
     const title = fill(say('clusterSilent', [locale.language]), { name: cluster })
     return status ?? { message: { title, state: 'stale' }, readAt: services.now() }
   }
@@ -136,8 +142,7 @@ export class HomeReader {
       const error = known ?? new Refused('internal', { incident: services.report(thrown, { view: 'home' }) })
       const title = fill(say('clusterUnreadable', [order.language]), { name: order.cluster })
       const context = { title, command: order.path, line: order.line }
-      const outageWords = await services.explainOutage(error, order)
-      return { message: refusalMessage(services.words[order.language], outageWords, error, context), readAt }
+      return { message: refusalMessage(services.words[order.language], undefined, error, context), readAt }
     }
   }
 

@@ -4,7 +4,7 @@ import type { DispatchServices } from '../../core/events.ts'
 import { fill } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { holds } from '../../core/roles.ts'
-import { describePlannedOutage } from '../power/planned-outage.ts'
+import { buildOutageMessage } from '../power/planned-outage.ts'
 import { describeCount, healthCard, type Summary, summarize } from './cards.ts'
 import type { Brief } from './health-store.ts'
 import { checkNow } from './run-checks.ts'
@@ -38,8 +38,8 @@ async function describeUnreadCluster({ power }: DispatchServices, brief: Brief):
   const { cluster, language } = brief
   const words = texts[language]
 
-  const outage = await describePlannedOutage(power, cluster, brief)
-  if (outage) return { message: { title: outage.title, state: 'info', text: `${outage.says} ${outage.hint}` } }
+  const outage = await buildOutageMessage(power, cluster, brief)
+  if (outage) return { message: outage }
 
   const title = fill(words.titleOfBrief, { cluster, count: words.unreadCluster })
   return { message: { title, state: 'stale', text: words.unreadNext } }

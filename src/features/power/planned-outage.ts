@@ -1,6 +1,7 @@
 /** Tells a cluster that is off on purpose from one that has failed, so that nobody is sent to check the network. */
 import { type Refused, Unavailable } from '../../core/errors.ts'
 import { fill, type Locale } from '../../core/language.ts'
+import type { Message } from '../../core/message.ts'
 import type { OwnWords, Sentence } from '../../core/refusal.ts'
 import { moment } from '../../core/time.ts'
 import type { Power } from './power.ts'
@@ -39,7 +40,7 @@ export function isUnfinished(record: ShutdownRecord | undefined): record is Shut
 }
 
 /** Why a cluster does not answer, and the next step. There is no result unless its nodes were shut down on purpose. */
-export async function describePlannedOutage(
+async function describePlannedOutage(
   power: Power,
   cluster: string,
   locale: Locale,
@@ -56,12 +57,19 @@ export async function describePlannedOutage(
   return { title: fill(texts.title, values), says: fill(texts[record.orderedBy], values), hint, button }
 }
 
+/** The same as a message of its own, for a place in which nobody has typed a command. */
+export async function buildOutageMessage(power: Power, cluster: string, locale: Locale): Promise<Message | undefined> {
+  const outage = await describePlannedOutage(power, cluster, locale)
+  return outage && { title: outage.title, state: 'info', text: `${outage.says} ${outage.hint}` }
+}
+
 /** A node without power refuses no connection, so asking it often ends as slow. */
-const silenceCodes = ['proxmox-unreachable', 'proxmox-slow']
+export const isSilence = (code: string | undefined): boolean =>
+  code === 'proxmox-unreachable' || code === 'proxmox-slow'
 
 /** Other words for an error, under its own code, if it comes from a cluster that was shut down. */
 export async function explainOutage(power: Power, error: Refused | Unavailable, locale: Locale): Promise<OwnWords> {
-  if (!(error instanceof Unavailable) || !silenceCodes.includes(error.code)) return {}
+  if (!(error instanceof Unavailable) || !isSilence(error.code)) return {}
 
   const cluster = error.service.replace(/^Proxmox /, '')
   const outage = await describePlannedOutage(power, cluster, locale)

@@ -4,8 +4,11 @@ import { openRuntime } from '../../../src/app/runtime.ts'
 import { openEventLog } from '../../../src/app/watch.ts'
 import { startIncidentUpdaters } from '../../../src/app/worker/incidents.ts'
 import { homeView } from '../../../src/chat/slack/home.ts'
+import { ShutdownStore } from '../../../src/features/power/shutdown-store.ts'
 import { newState } from '../../../src/features/watch/state.ts'
 import { onRequests } from '../../bench/requests.ts'
+import { makeShutdownRecord } from '../../features/power/shutdown-records.ts'
+import { listen, listenAndHangUp } from '../../fixtures/tcp.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn, viewProblems } from '../../stand-ins/slack/index.ts'
 import { worst } from '../renderings.ts'
@@ -153,6 +156,23 @@ test('a cluster that cannot be read is said to be so', async () => {
   expect(read(await openHome('eva'))).toMatch(
     /^\*\S+ Cluster main (?:cannot be read|has not answered yet).*Open incidents None/s,
   )
+})
+
+test.for([
+  ['refuse', listenAndHangUp],
+  ['never answer', () => listen('127.0.0.1', (socket) => socket.on('error', () => {}))],
+] as const)('a cluster that was shut down says why, if its nodes %s', async ([, openPort]) => {
+  const endpoints = [`https://127.0.0.1:${await openPort()}`]
+  const tokens = { read: installation.sim.readToken }
+  const { prefix, config } = await startBot({
+    clusters: [{ name: 'main', endpoints, tokens, tls: { ca: `${installation.folder}/ca.pem` } }],
+  })
+  const runtime = await openRuntime({ ...(await partsOf(installation, 'bot', prefix, config)), name: 'bot' })
+  onTestFinished(() => runtime.close())
+  const store = new ShutdownStore(runtime.queueRedis, prefix, installation.seal)
+  await store.save('main', makeShutdownRecord(Date.now(), { orderedBy: 'ups' }))
+
+  expect(read(await openHome('luis'))).toMatch(/its UPS was on battery.*cluster start/s)
 })
 
 test('the Messages tab publishes nothing, so an app without a Home tab works as before', async () => {

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { splitMoments } from '../../../src/core/time.ts'
+import { postBrief } from '../../../src/features/health/brief.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { makeShutdownRecord } from './shutdown-records.ts'
@@ -48,6 +49,18 @@ test.for([
 
   const { error } = await harness.say('status')
   expect(error).toMatchObject({ code: 'proxmox-unreachable', hint: 'doctor' })
+})
+
+test('the brief of a cluster that was shut down says so, and sends nobody to check the network', async () => {
+  await harness.say('brief 07:00', 'admin')
+  const [brief] = await harness.services.health.briefs()
+  await harness.power.saveShutdown('main', makeShutdownRecord(atMs))
+  switchOff()
+
+  await postBrief(harness.services, brief!, 'monday')
+
+  const { message } = [...harness.outbox.cards.values()].at(-1)!
+  expect(message).toMatchObject({ title: 'Cluster main is shut down', text: expect.stringContaining('cluster start') })
 })
 
 test('status names a start that is still owed', async () => {
