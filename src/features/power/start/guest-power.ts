@@ -7,13 +7,15 @@ import { PveError } from '../../../proxmox/errors.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { followTask, isOnBattery, requirePower, type StartContext } from './context.ts'
 
-/** The round of a guest's task is its VMID, which is at least 100. Lower rounds are free for the step itself. */
+/** Each guest has two rounds of the step `guests`. A VMID is at least 100, so the lowest rounds are free for the step itself. */
+export const findGuestRound = (vmid: number, change: 'move' | 'start'): number => 2 * vmid + Number(change === 'start')
+
 export async function startGuest(context: StartContext, { node, kind, vmid }: GuestRef): Promise<void> {
   await requirePower(context)
 
   const send = () => context.proxmox.guestPower({ node, kind, vmid }, 'start')
   const task = { node, types: [taskType({ kind }, 'start'), 'hastart'], id: String(vmid), send }
-  await followTask(context, 'guests', await context.effect('guests', task, vmid))
+  await followTask(context, 'guests', await context.effect('guests', task, findGuestRound(vmid, 'start')))
 }
 
 /** It is never forced. `attempt` is 0 or 1. */

@@ -7,6 +7,7 @@ import type { Guest, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
 import type { CephResult } from './ceph.ts'
 import { type StartContext, waitUntil } from './context.ts'
+import { listGuestsOfReturnedNodes, returnDisplacedGuests } from './displaced-guests.ts'
 import { concernsOneGuest, describeGuestError, startGuest } from './guest-power.ts'
 import { isRunning, isStartTask, isStopTask, readGuests } from './guest-states.ts'
 import { type FindMissingStorage, watchStorages } from './storages.ts'
@@ -39,9 +40,12 @@ export async function startGuests(
   const goneVmids = await findGoneGuests(proxmox, record)
   const obstacles = [...goneVmids].map((vmid): Obstacle => ({ vmid, kind: 'gone' }))
 
+  const guests = record.guests.filter(({ vmid }) => !goneVmids.has(vmid))
+  await returnDisplacedGuests(context, listGuestsOfReturnedNodes({ ...record, guests }, missingNodes))
+
   const findMissingStorage = await watchStorages(context, ceph)
   const start = { context, missingNodes, findMissingStorage, stoppedByHa: await readStoppedByHa(proxmox, record) }
-  const groups = groupByStartOrder(record.guests.filter(({ vmid }) => !goneVmids.has(vmid)))
+  const groups = groupByStartOrder(guests)
   for (const [index, group] of groups.entries()) {
     obstacles.push(...(await startGroup(start, group)))
     if (index < groups.length - 1) await waitForUpDelays(context, group)

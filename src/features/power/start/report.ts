@@ -27,6 +27,8 @@ export interface StartReport extends Pick<StepResults, 'missingNodes' | 'ceph' |
   /** Without an obstacle, a guest was started and does not run. */
   notRunning: (RecordedGuest & { obstacle: Obstacle | undefined })[]
   gone: RecordedGuest[]
+  /** These run on another node than before the shutdown. */
+  moved: { name: string; node: string }[]
   stoppedAgain: UnwantedGuest[]
   stillRunning: UnwantedGuest[]
   /** These were off, on nodes that have not booted yet. */
@@ -40,6 +42,7 @@ export async function readReport(proxmox: Proxmox, record: ShutdownRecord, resul
 
   const isGone = ({ vmid }: RecordedGuest): boolean => !guests.has(vmid) || obstacleByVmid.get(vmid)?.kind === 'gone'
   const runs = ({ vmid }: { vmid: number }): boolean => isRunning(guests.get(vmid))
+  const hasMoved = ({ vmid, node }: RecordedGuest): boolean => guests.get(vmid)?.node !== node
   const existing = record.guests.filter((guest) => !isGone(guest))
   const running = existing.filter(runs)
   const notRunning = existing.filter((guest) => !runs(guest))
@@ -51,6 +54,7 @@ export async function readReport(proxmox: Proxmox, record: ShutdownRecord, resul
     running: await addDowntimes(proxmox, { ...record, guests: running }, guests),
     notRunning: notRunning.map((guest) => ({ ...guest, obstacle: obstacleByVmid.get(guest.vmid) })),
     gone: record.guests.filter(isGone),
+    moved: running.filter(hasMoved).map(({ vmid }) => guests.get(vmid)!),
     stoppedAgain: unwanted.filter(({ vmid }) => guests.get(vmid)?.status === 'stopped'),
     stillRunning: unwanted.filter(runs),
     offVmidsOfMissingNodes: record.offVmids.filter((vmid) => missingNodes.includes(guests.get(vmid)?.node ?? '')),

@@ -16,12 +16,14 @@ const maxReasonCount = 5
 export function describeReport(report: StartReport, writer: Writer): Outcome {
   const { say, words } = writer
   const forced = [...report.running, ...report.notRunning].filter(({ wasForced }) => wasForced)
+  const moved = report.moved.map(({ name, node }) => ({ name: `${name} (${node})` }))
 
   const outcome: Outcome = {
     title: describeVerdict(report, writer),
     fields: [
       ...describeRestored(report, writer),
       ...optionalField(say('stoppedAgain'), listNames(report.stoppedAgain, words)),
+      ...optionalField(say('moved'), listNames(moved, words)),
       ...optionalField(say('forced'), listNames(forced, words)),
       ...describeDowntimes(report.running, writer),
     ],

@@ -33,6 +33,7 @@ const en = {
     flagsCleared: 'It serves its data. Flags cleared: {flags}.',
     haArmed: 'Armed again.',
     stoppedAgain: 'Shut down again (off before, started at boot)',
+    moved: 'Now on another node',
     forced: 'Stopped by force at the shutdown',
 
     notRunning: 'Not running: {names}. Reason: {reason}',
@@ -106,6 +107,7 @@ const es: Same<typeof en> = {
     flagsCleared: 'Entrega sus datos. Indicadores quitados: {flags}.',
     haArmed: 'Armada de nuevo.',
     stoppedAgain: 'Apagados de nuevo (estaban apagados y el arranque los inició)',
+    moved: 'Ahora en otro nodo',
     forced: 'Detenidos a la fuerza en el apagado',
 
     notRunning: 'Sin funcionar: {names}. Motivo: {reason}',

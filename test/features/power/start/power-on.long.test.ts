@@ -57,6 +57,15 @@ test('a BMC, a plug that boots late and Wake-on-LAN each power on their node, th
   expect(await readRequest()).toBeUndefined()
 })
 
+test('a node without a monitor of Ceph is powered on after those that have one', async () => {
+  const stopped = await StoppedSite.open()
+  stopped.record.nodes[0]!.isCephMonitor = false
+  const { start } = await stopped.install()
+
+  expect((await start()).card.state).toBe('ok')
+  expect(stopped.switched.slice(0, 3)).toEqual(['pve2', 'pve3', 'pve1'])
+})
+
 test('without devices a person is asked for one node, which then wakes the others', async () => {
   const stopped = await StoppedSite.open()
   const { start, readRequest } = await stopped.install(openDevices({}, undefined))

@@ -28,6 +28,7 @@ const emptyReport: StartReport = {
   ceph: { state: 'not-used', clearedFlags: [], keptFlags: [] },
   ha: 'untouched',
   running: [],
+  moved: [],
   notRunning: [],
   gone: [],
   stoppedAgain: [],

@@ -29,6 +29,52 @@ test.each(['8.4', '9.2'] as const)('on %s, a cluster that is off comes back as i
   expect(Math.min(startedAt('wiki'), startedAt('build'))).toBeGreaterThan(startedAt('proxy'))
 })
 
+/** The third node boots so late that HA, which stays armed on 8.4, has given its guests to the others. */
+async function bootOneNodeLate(): Promise<StoppedSite> {
+  const stopped = await StoppedSite.open({ pve: '8.4' })
+  stopped.pressPower('pve1', 'pve2')
+  await stopped.pass(600)
+
+  const { guests } = stopped.harness.sim.cluster.nodes[0]!.config
+  expect([guests.get(102)!.node, guests.get(106)!.node]).not.toContain('pve3')
+  return stopped
+}
+
+test('on 8.4, the guests that HA has taken from a late node go back to it', async () => {
+  const stopped = await bootOneNodeLate()
+  const { start } = await stopped.install()
+
+  const { card } = await start()
+
+  expect(card.state).toBe('ok')
+  expect(listFields(card).join()).not.toContain('another node')
+  await expectAsBefore(stopped)
+})
+
+test('on 8.4, such a guest moves once, also if the worker is killed at each step', async () => {
+  const stopped = await bootOneNodeLate()
+  stopped.record.guests = stopped.record.guests.filter(({ name }) => name === 'db')
+  const { start } = await stopped.install()
+
+  const { card, calls } = await start({ crashes: true })
+
+  expect(card.state).toBe('ok')
+  expect(calls.filter((call) => call === 'moveHaResource')).toHaveLength(1)
+  expect(stopped.site.describe().running.db).toBe('pve3')
+}, 180_000)
+
+test('a guest that people may have moved stays where it is, and the card names its node', async () => {
+  const stopped = await bootOneNodeLate()
+  stopped.record.backByHandAtMs = Date.now()
+  const { start } = await stopped.install()
+
+  const { card, calls } = await start()
+
+  const { db, proxy } = stopped.site.describe().running
+  expect(calls).not.toContain('moveHaResource')
+  expect(listFields(card)).toContain(`Now on another node: db (${db}), proxy (${proxy})`)
+})
+
 test('a worker that is killed at each step makes each change once', async () => {
   const stopped = await StoppedSite.open()
   stopped.record.guests = stopped.record.guests.filter(({ name }) => ['ldap', 'app'].includes(name))

@@ -1,0 +1,79 @@
+/**
+ * An HA that stays armed through a shutdown takes a node that is a minute later than the others for failed, and gives its stopped
+ * guests to them. This moves those guests back before they start, which copies no memory.
+ */
+import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import { readHaPlace } from '../../../cluster/ha/place.ts'
+import { requestEach } from '../../../core/parallel.ts'
+import type { HaEntry, Proxmox } from '../../../proxmox/port.ts'
+import { isStillOwed } from '../shutdown/remember.ts'
+import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
+import { requirePower, type StartContext, waitUntil } from './context.ts'
+import { concernsOneGuest, findGuestRound } from './guest-power.ts'
+
+const movingStates = ['fence', 'recovery', 'migrate', 'relocate']
+
+/** After a boot, the HA manager may wait two minutes for its lock, and as long again for that of a node that it fences. */
+const restsWithinMs = 5 * 60_000
+/** HA reads requests in its rounds, and one that it drops leaves no trace. */
+const beginsWithinMs = 60_000
+
+/** The guests that only HA can have moved: their node went off with the shutdown and is back, and nobody has run the cluster since. */
+export function listGuestsOfReturnedNodes(record: ShutdownRecord, missingNodes: readonly string[]): RecordedGuest[] {
+  if (record.haChange !== 'guests-stopped' || !isStillOwed(record)) return []
+
+  const shutDown = record.nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined).map(({ name }) => name)
+  const returned = shutDown.filter((name) => !missingNodes.includes(name))
+  return record.guests.filter(({ isHaManaged, node }) => isHaManaged && returned.includes(node))
+}
+
+/** A guest that cannot be moved starts where it is, and the last card names it. */
+export async function returnDisplacedGuests(context: StartContext, guests: readonly RecordedGuest[]): Promise<void> {
+  if (guests.length === 0) return
+  const { proxmox } = context
+  const isAtRest = async () => (await readServices(proxmox, guests)).every(({ entry }) => !isMoving(entry))
+
+  await waitUntil(context, isAtRest, restsWithinMs)
+  const displaced = await findDisplacedGuests(proxmox, guests)
+  if (displaced.length === 0) return
+
+  await requestEach(displaced, (guest) => requestMove(context, guest))
+  await waitUntil(context, async () => (await findDisplacedGuests(proxmox, displaced)).length === 0, beginsWithinMs)
+  await waitUntil(context, isAtRest, restsWithinMs)
+}
+
+const isMoving = ({ crmState = '' }: HaEntry): boolean => movingStates.includes(crmState)
+
+async function readServices(
+  proxmox: Proxmox,
+  guests: readonly RecordedGuest[],
+): Promise<{ guest: RecordedGuest; entry: HaEntry }[]> {
+  const entriesBySid = new Map((await proxmox.haStatus()).map((entry) => [entry.sid, entry]))
+  return guests.flatMap((guest) => {
+    const entry = entriesBySid.get(sidOf(guest))
+    return entry ? [{ guest, entry }] : []
+  })
+}
+
+async function findDisplacedGuests(proxmox: Proxmox, guests: readonly RecordedGuest[]): Promise<RecordedGuest[]> {
+  const services = await readServices(proxmox, guests)
+  const displaced = services.filter(({ guest, entry }) => entry.state === 'stopped' && entry.node !== guest.node)
+  return displaced.map(({ guest }) => guest)
+}
+
+async function requestMove(context: StartContext, guest: RecordedGuest): Promise<void> {
+  const { proxmox, change } = context
+  const sid = sidOf(guest)
+  await requirePower(context)
+
+  const move = {
+    call: `POST /cluster/ha/resources/${sid}/migrate`,
+    id: sid,
+    isDone: async () => (await readHaPlace(proxmox, sid))?.heading === guest.node,
+    send: () => proxmox.moveHaResource(sid, 'migrate', guest.node),
+    showsWithinMs: beginsWithinMs,
+  }
+  await change('guests', move, findGuestRound(guest.vmid, 'move')).catch((error: unknown) => {
+    if (!concernsOneGuest(error)) throw error
+  })
+}
