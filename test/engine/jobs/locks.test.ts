@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { upsRule } from '../../../src/core/roles.ts'
 import { Locks } from '../../../src/engine/jobs/locks.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
@@ -155,4 +156,15 @@ describe.concurrent('jobs', () => {
     cluster.endsAtOnce = true
     await until(async () => (await runs.view(next)).state === 'ok', 'the next')
   })
+})
+
+test('a job of the UPS rule goes before those that wait, in the queue and for its lock', async () => {
+  const { order, jobService, locks } = toyInstallation(testRedis, { workers: { start: startGuestWorker() } })
+  const job = { worker: 'start', payload: { vmid: 100 } }
+  const earlier = await order(job)
+  const urgent = await order({ ...job, requester: upsRule.identity })
+
+  const nextFirst = await jobService.queue.getJobs(['waiting'], 0, -1, true)
+  expect(nextFirst.map(({ id }) => id)).toEqual([urgent, earlier])
+  expect(await locks.firstInLine('main:guest:100')).toBe(urgent)
 })

@@ -6,7 +6,7 @@ import * as restore from '../../../src/app/cli/restore.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { startBoth } from '../../fixtures/bot-and-worker.ts'
-import { Chat, TestInstallation } from '../../fixtures/test-installation.ts'
+import { Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
 
 type Env = Record<string, string>
 
@@ -70,10 +70,14 @@ const countTasks = (type: string, vmid: number): number =>
     .filter((task) => task.type === type && task.id === String(vmid)).length
 
 /** Types a line, confirms it if it asks, and returns the card of its job. Each line needs a channel of its own. */
-async function order(chat: Chat, line: string, channel: string) {
+async function order(chat: Chat, line: string, channel: string, approver?: string) {
   await chat.say('admin', line, channel)
   const first = await chat.card(({ state }) => state !== 'running', line, channel)
   if (first.message.state === 'waiting') await chat.click('admin', first.id, 'confirm')
+  if (approver !== undefined) {
+    await chat.card(({ actions }) => actions?.[0]?.id === 'approve', 'the approval', channel)
+    await chat.click(approver, first.id, 'approve')
+  }
   return chat.card(({ job }) => job !== undefined, `the job of ${line}`, channel)
 }
 
@@ -154,6 +158,24 @@ test('a shutdown for the night and a start for the morning both run, also after 
   expect([countTasks('qmshutdown', 704), countTasks('qmstart', 704)]).toEqual([1, 1])
 })
 
+test('a setting that waits for a reboot takes effect in the night, by the button on its card', async () => {
+  addVm(709, 'resized')
+  const env = await installation.environment('resized')
+  const day = await restart(env)
+  const set = await order(day, 'vm set resized memory:3G', 'set')
+  const tonight = (await readResult(day, 'set')).actions!.find(({ label }) => label === 'Reboot tonight')!
+
+  await day.click('admin', set.id, tonight.id)
+  const question = await day.card(({ state }) => state === 'waiting', 'the confirmation', 'set')
+  await day.click('admin', question.id, 'confirm')
+  await day.card(({ title }) => title === 'Scheduled: Reboot VM 709 (resized)', 'the scheduled job', 'set')
+
+  const untilNightMs = (26 * hourMs - (Date.now() % (24 * hourMs))) % (24 * hourMs)
+  const night = await restart(env, { afterMs: untilNightMs })
+  await night.card(({ state }, { id }) => state === 'ok' && id === question.id, 'the reboot', 'set')
+  expect(installation.sim.cluster.nodes[0]!.processes.get(709)?.keys.memory).toBe('3072')
+})
+
 test('a job leaves alone the successor of its guest, and a requester who has lost the role runs nothing', async () => {
   addVm(705, 'kept')
   const env = await installation.environment('gone')
@@ -163,11 +185,7 @@ test('a job leaves alone the successor of its guest, and a requester who has los
   await order(before, 'vm start old at:in 2h', 'replaced')
   await order(before, 'vm reboot kept at:in 4h', 'role')
 
-  await before.say('admin', 'vm delete old', 'delete')
-  const question = await before.card(({ state }) => state === 'waiting', 'the confirmation', 'delete')
-  await before.click('admin', question.id, 'confirm')
-  await before.card(({ actions }) => actions?.[0]?.id === 'approve', 'the approval', 'delete')
-  await before.click('operator', question.id, 'approve')
+  await order(before, 'vm delete old', 'delete', 'operator')
   await readResult(before, 'delete')
   await order(before, 'vm create old vmid:706', 'again')
   await readResult(before, 'again')
@@ -179,4 +197,24 @@ test('a job leaves alone the successor of its guest, and a requester who has los
   const demoted = await readResult(await restart(env, { afterMs: 2 * hourMs }), 'role')
   expect(demoted.error?.code).toBe('not-allowed')
   expect([countTasks('qmstart', 706), countTasks('qmreboot', 705)]).toEqual([0, 0])
+})
+
+test('the whole cluster goes down at its time, and a start that was ordered with it brings it back', async () => {
+  addVm(707, 'early')
+  installation.isLab = true
+  const env = await installation.environment('weekend', {
+    roles: [{ role: 'admin', who: ['web:admin', 'web:second'] }],
+  })
+  const friday = await restart(env)
+  await order(friday, 'cluster shutdown at:in 2h', 'down', 'second')
+  await order(friday, 'cluster start at:in 50h', 'up')
+  addVm(708, 'added-later')
+  const { nodes } = installation.sim.cluster
+
+  const shutdown = await readResult(await restart(env, { afterMs: 2 * hourMs }), 'down')
+  expect(shutdown).toMatchObject({ state: 'ok', title: 'Cluster main is shut down' })
+  await until(() => nodes.every(({ power }) => power === 'off'), 'all nodes to be off')
+
+  expect((await readResult(await restart(env, { afterMs: 48 * hourMs }), 'up')).state).toBe('ok')
+  expect([707, 708].filter((vmid) => nodes[0]!.processes.has(vmid))).toEqual([707, 708])
 })

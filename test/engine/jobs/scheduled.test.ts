@@ -1,8 +1,12 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { Refused } from '../../../src/core/errors.ts'
 import { findJob } from '../../../src/core/job.ts'
 import { replan } from '../../../src/core/orders/replan.ts'
-import { TestRedis } from '../../fixtures/test-redis.ts'
+import { EndedJobs } from '../../../src/engine/jobs/ended-jobs.ts'
+import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { toyDispatch } from '../../fixtures/toy-dispatch.ts'
 import { until } from '../../until.ts'
 
@@ -91,6 +95,32 @@ test('a job that is 31 minutes late asks, and an answer in the morning runs it a
   const job = await jobOf(question)
   expect(job?.state).toBe('queued')
   expect(job?.dueAtMs).toBeUndefined()
+})
+
+test('a job that has waited for another one until it is late asks, and sends nothing', async () => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'quorum-late-'))
+  onTestFinished(() => rm(dataDir, { recursive: true }))
+  const actedJobs = new EndedJobs(dataDir, Date.now, 'acted-jobs')
+  const otherJob = gate()
+  const toy = await schedule('toy change 100 at:in 2h', { hooks: { check: otherJob.pass } })
+  const { job, clock, services, cluster, order, jobService, runs, message } = toy
+  await order({ worker: 'start', payload: { vmid: 100 } })
+  toy.worker({
+    now: services.now,
+    ports: { actedJobs },
+    replan: (record, mayGoOn) => replan(record, services, mayGoOn),
+  })
+  await otherJob.arrived
+
+  clock.aheadMs = 2 * hourMs
+  await jobService.wakeNext(job.id)
+  await until(async () => (await runs.view(job.id)).state === 'waiting-for-lock', 'the job to wait')
+  clock.aheadMs += 31 * 60_000
+  otherJob.open()
+
+  const question = await until(() => message(toy.question), 'the question')
+  expect(question.text).toContain('could not start within 30 minutes')
+  expect(cluster.writes).toHaveLength(1)
 })
 
 test('a changed plan asks although the command needs no confirmation, and a crash does not undo the question', async () => {
