@@ -72,22 +72,24 @@ export class PowerCut {
 
   /** The card of the start, once its job has ended. */
   async findLastCard(bot: Chat): Promise<Message | undefined> {
-    const shutdownJob = (await this.readRecord())?.shown.job
     const cards = (await bot.messages()).filter(({ threadId }) => threadId === undefined).map(({ message }) => message)
-    const start = cards.find(({ job }) => job !== undefined && shutdownJob !== undefined && job !== shutdownJob)
+    const start = cards.find(({ job, request }) => job !== undefined && request?.line === 'cluster start')
     return start && ['ok', 'warning', 'failed'].includes(start.state) ? start : undefined
   }
 
-  /** What did not hold in the story that has ended with this card. */
-  async listFaults(bot: Chat, lastCard: Message): Promise<string[]> {
+  /**
+   * What did not hold in the story that has ended with this card.
+   * @param allowsFencing a node whose guests are off may reset itself
+   */
+  async listFaults(bot: Chat, lastCard: Message, { allowsFencing = false } = {}): Promise<string[]> {
     const { site, before } = this
     const faults = [
       ...site.listKilled().map((name) => `${name} was killed`),
-      ...site.resetNodes.map((node) => `${node} was fenced`),
       ...this.#listOrderFaults(),
       ...this.#listCardFaults(lastCard),
       ...(await this.#listIncidents()),
     ]
+    if (!allowsFencing) faults.push(...site.resetNodes.map((node) => `${node} was fenced`))
 
     const after = site.describe()
     if (!isDeepStrictEqual(after, before)) faults.push(`was ${JSON.stringify(before)}, is ${JSON.stringify(after)}`)

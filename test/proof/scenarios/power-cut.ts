@@ -4,7 +4,7 @@ import { startOncall } from '../../../src/app/oncall.ts'
 import { openRuntime } from '../../../src/app/runtime.ts'
 import { startWatchers } from '../../../src/app/watch.ts'
 import { startIncidentUpdaters } from '../../../src/app/worker/incidents.ts'
-import type { SimNode } from '../../../src/simulator/model.ts'
+import type { SimCluster } from '../../../src/simulator/model.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { PowerCut } from '../../features/power/power-cut.ts'
 import type { TestInstallation } from '../../fixtures/test-installation.ts'
@@ -13,12 +13,29 @@ import { ProofInstallation, prefix } from '../proof-installation.ts'
 import type { Scenario } from '../scenario.ts'
 import { killOnceAt } from './kill.ts'
 
-type Version = NonNullable<SimOptions['pve']>
+interface Story {
+  pve: NonNullable<SimOptions['pve']>
+  /**
+   * `everywhere`: at each point. `sample`: at a few. `crash-loop`: at each point from the commands to the nodes until the mains
+   * return, without the pause that an armed HA needs.
+   */
+  deaths: 'everywhere' | 'sample' | 'crash-loop'
+}
+
+const stories: Record<string, Story> = {
+  '8.4': { pve: '8.4', deaths: 'everywhere' },
+  '9.2': { pve: '9.2', deaths: 'everywhere' },
+  '8.4, crash loop': { pve: '8.4', deaths: 'crash-loop' },
+}
+const sample: Story = { pve: '9.2', deaths: 'sample' }
 
 /** A job that goes on after a kill passes some points by, which the next round then comes to. */
-const mostRounds = 3
+const mostRounds = 16
 /** The sample is killed at one of so many points. */
 const sampledEvery = 25
+/** Before 9.2, a node that is left without quorum resets itself after a minute. One takeover fits into that, and two do not. */
+const pauseSeconds = 120
+/** A job's own pauses are real, so a fast clock would stretch them beyond the minute of the watchdog. */
 const slowSecondMs = 250
 
 /**
@@ -28,40 +45,39 @@ const slowSecondMs = 250
 export const powerCut: Scenario = {
   name: 'power-cut',
   what: 'Mains fail and return for three nodes with Ceph and twelve guests, on 8.4 and 9.2, with the worker killed before and after each stored step and each change of the UPS rule, the shutdown and the start',
-  cases: async ({ short }) => (short ? ['9.2, sample'] : ['8.4', '9.2']),
+  cases: async ({ short }) => (short ? ['sample'] : Object.keys(stories)),
   async run(name) {
-    const [pve, sample] = name.split(', ') as [Version, string?]
-    const tried = new Set<string>()
-    let seenCount = 0
-    const isWanted = () => sample === undefined || ++seenCount % sampledEvery === 0
-
+    const story = stories[name] ?? sample
+    const points: Points = { tried: new Set(), postponed: new Set() }
     const failures = new Set<string>()
-    for (let round = 0; round < (sample ? 1 : mostRounds); round++) {
-      const triedBefore = tried.size
-      for (const fault of await runStory(pve, tried, isWanted)) failures.add(`${pve}: ${fault}`)
-      if (tried.size === triedBefore) break
+
+    for (let round = 0; round < (story.deaths === 'everywhere' ? mostRounds : 1); round++) {
+      const triedBefore = points.tried.size
+      for (const fault of await runStory(story, points)) failures.add(`${name}: ${fault}`)
+      if (points.tried.size === triedBefore) break
     }
-    return { points: tried.size, failures: [...failures] }
+
+    for (const point of points.postponed) if (!points.tried.has(point)) failures.add(`${name}: never came to ${point}`)
+    return { points: points.tried.size, failures: [...failures] }
   },
 }
 
-async function runStory(pve: Version, tried: Set<string>, isWanted: () => boolean): Promise<string[]> {
+interface Points {
+  tried: Set<string>
+  /** They came too soon after another death, and are left to a later round. */
+  postponed: Set<string>
+}
+
+async function runStory(story: Story, points: Points): Promise<string[]> {
   let cut!: PowerCut
   const prepare = async (installation: TestInstallation) => {
     cut = await PowerCut.prepare(installation, prefix)
   }
-  const proof = await ProofInstallation.open({ pve }, prepare, () => cut.buildSettings({ poll: '500ms' }))
+  const proof = await ProofInstallation.open({ pve: story.pve }, prepare, () => cut.buildSettings({ poll: '500ms' }))
   const stopWatching = await startWatching(proof)
 
   try {
-    // Both jobs have steps of the same names.
-    let half = 'battery'
-    const atNodes = new DeathAtNodes(proof.installation.sim.cluster.nodes)
-    killOnceAt(proof, tried, {
-      isWanted: (point) => isWanted() && atNodes.admit(point),
-      rename: (what) => `${half}: ${what}`,
-    })
-    if (pve === '8.4') atNodes.follow(proof)
+    const deaths = new Deaths(proof, story, points)
 
     cut.cutMains()
     await proof.runUntil('the shutdown', async () => {
@@ -69,7 +85,7 @@ async function runStory(pve: Version, tried: Set<string>, isWanted: () => boolea
       return outage?.stage === 'down' && cut.isClusterOff()
     })
 
-    half = 'mains'
+    deaths.half = 'mains'
     cut.restoreMains()
     await proof.runUntil('the start', async () => {
       const { outage } = await cut.readUpsState()
@@ -78,8 +94,9 @@ async function runStory(pve: Version, tried: Set<string>, isWanted: () => boolea
     await proof.runUntil('the end of the outage', async () => !(await cut.readUpsState()).outage)
 
     await proof.settle()
+    const lastCard = (await cut.findLastCard(proof.bot))!
     return [
-      ...(await cut.listFaults(proof.bot, (await cut.findLastCard(proof.bot))!)),
+      ...(await cut.listFaults(proof.bot, lastCard, { allowsFencing: story.deaths === 'crash-loop' })),
       ...listRepeatedEffects(proof).map((call) => `sent twice: ${call}`),
       ...proof.faults.map((error) => `unexpected error: ${error}`),
     ]
@@ -90,39 +107,53 @@ async function runStory(pve: Version, tried: Set<string>, isWanted: () => boolea
   }
 }
 
-/**
- * Before 9.2, HA stays armed, so a node that is left without quorum for a minute resets itself. One takeover fits into that minute
- * and several do not. So the worker dies only once while the nodes get their command: at one of the commands, on a slower clock.
- */
-class DeathAtNodes {
-  readonly #nodes: readonly SimNode[]
-  #stage: 'before' | 'commanding' | 'killed' | 'after' = 'before'
+/** Decides at which points of one round the worker dies. */
+class Deaths {
+  /** Both jobs have steps of the same names. */
+  half: 'battery' | 'mains' = 'battery'
+  readonly #cluster: SimCluster
+  readonly #story: Story
+  readonly #postponed: Set<string>
+  #seenCount = 0
+  #hasReachedNodes = false
+  #lastDeathAtSeconds = -Infinity
 
-  constructor(nodes: readonly SimNode[]) {
-    this.#nodes = nodes
+  constructor(proof: ProofInstallation, story: Story, { tried, postponed }: Points) {
+    this.#cluster = proof.installation.sim.cluster
+    this.#story = story
+    this.#postponed = postponed
+
+    killOnceAt(proof, tried, { isWanted: (point) => this.#decide(point), rename: (point) => this.#name(point) })
+    proof.findSecondMs = () => (this.#isWatchdogAtRisk() ? slowSecondMs : 'usual')
   }
 
-  /** The phase `down` is the last thing that is stored before the commands. */
-  follow(proof: ProofInstallation): void {
-    const { around } = proof
-    proof.around = (what, proceed) => {
-      if (this.#stage === 'before' && what.startsWith('record ["down"')) this.#stage = 'commanding'
-      return around(what, proceed)
+  #name = (point: string): string => `${this.half}: ${point}`
+
+  #decide(point: string): boolean {
+    if (this.#story.deaths === 'sample') return ++this.#seenCount % sampledEvery === 0
+
+    if (this.#story.deaths === 'crash-loop') {
+      // The phase `down` is the last thing that is stored before the commands.
+      this.#hasReachedNodes ||= point.includes('record ["down"')
+      return this.#hasReachedNodes && this.half === 'battery'
     }
-    proof.findSecondMs = () => (this.#checkRisk() ? slowSecondMs : 'usual')
-  }
 
-  admit(point: string): boolean {
-    if (!this.#checkRisk()) return true
-    if (this.#stage === 'killed' || !/POST \/nodes\/\w+\/status /.test(point)) return false
-
-    this.#stage = 'killed'
+    const nowSeconds = this.#cluster.clock.now()
+    if (this.#isWatchdogAtRisk() && nowSeconds < this.#lastDeathAtSeconds + pauseSeconds) {
+      this.#postponed.add(this.#name(point))
+      return false
+    }
+    this.#lastDeathAtSeconds = nowSeconds
     return true
   }
 
-  #checkRisk(): boolean {
-    if (this.#nodes.every(({ power }) => power !== 'on')) this.#stage = 'after'
-    return this.#stage === 'commanding' || this.#stage === 'killed'
+  /** Some nodes have their command, and others wait for it with HA armed. */
+  #isWatchdogAtRisk(): boolean {
+    const { pve, deaths } = this.#story
+    if (pve !== '8.4' || deaths !== 'everywhere' || this.half !== 'battery') return false
+
+    const runningCount = this.#cluster.nodes.filter(({ power }) => power === 'on').length
+    return runningCount > 0 && runningCount < this.#cluster.nodes.length
   }
 }
 
