@@ -49,7 +49,15 @@ const spellings = {
     '3 de enero a las 2',
   ],
   past: ['today 14:00', 'today 15:00', '2026-12-01 02:00', 'ayer 22:00', 'in 0min', '24 dec 02:00'],
-  'too-far': ['2028-01-01 02:00', 'in 400 days', '9999-12-31 23:59', 'in 999999999 weeks'],
+  'too-far': [
+    '2028-01-01 02:00',
+    'in 400 days',
+    '9999-12-31 23:59',
+    'in 999999999 weeks',
+    'in 2 years',
+    'en dos años',
+    'in 13 months',
+  ],
   'day-alone': ['tomorrow', 'sat', '2027-01-03', 'mañana por la tarde'],
   unreadable: [
     '',

@@ -70,6 +70,11 @@ function parseDelayMs(text: string): number | undefined {
     .replace(/(?<=hours?|horas?) (?:and a half|y media)$/, ' 30min')
     .replace(/ (?:and|y) (?=\d)/, ' ')
     .replace(/(?<=\dh)[0-5]\d$/, '$&min')
+
+  // Months and years differ in length, so they are read only to be refused for their distance.
+  const [, months, years] = /^(?:(\d+) ?(?:months|meses)|(\d+) ?(?:years|anos))$/.exec(inDigits) ?? []
+  if (Number(months) > 12 || Number(years) > 1) return Infinity
+
   return parseDurationMs(inDigits)
 }
 
