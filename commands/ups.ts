@@ -61,12 +61,12 @@ export default defineCommand({
   },
   phrases: {
     en: [
-      '(is the power on|is the power back|do we have mains power|did the mains fail)',
+      '(is the mains power on|is the power back|do we have mains power|did the mains fail)',
       '(how much battery is left|how long does the battery last|are we on battery)',
       '(ups status|ups battery|ups runtime|upsc)',
     ],
     es: [
-      '(se fue la luz|hay luz|volvió la luz|hay energía eléctrica)',
+      '(hay luz|volvió la luz|hay energía eléctrica)',
       '(cuánta batería queda|cuánto dura la batería|estamos con batería)',
       '(estado del ups|batería del ups|autonomía del ups|estado del sai)',
     ],

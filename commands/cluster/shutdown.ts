@@ -49,12 +49,18 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(shut down|stop) the cluster', '(shut down|stop) the (whole|entire) cluster', 'shut down all nodes'],
+    en: [
+      '(shut down|stop) the cluster',
+      '(shut down|stop) the (whole|entire) cluster',
+      'shut down all nodes',
+      'shut down everything',
+    ],
     es: [
       'apagar el clúster',
       'apagar todo el clúster',
       'apagar el clúster (entero|completo)',
       'apagar todos los nodos',
+      'apagar todo',
     ],
   },
   examples: [{ say: 'cluster shutdown', plans: 'cluster-shutdown' }],

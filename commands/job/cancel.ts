@@ -45,8 +45,9 @@ export default defineCommand({
       '(cancel|stop|kill) the (job|task)',
       'cancel',
       '(cancel|stop) the (backup|migration|download|clone|update)',
+      'cancel the (reboot|shutdown|scheduled reboot|scheduled shutdown)',
     ],
-    es: ['cancela el trabajo'],
+    es: ['cancela el trabajo', 'cancela el (reinicio|apagado)'],
   },
   examples: [{ say: 'job cancel j-4f2a9c', refuses: 'unknown-job' }],
   async plan({ args, channel, asker, say, services, path }) {

@@ -69,12 +69,16 @@ export default defineCommand({
     en: [
       'jobs',
       ['(running|pending) jobs', 'live:true'],
-      ['scheduled jobs', 'scheduled:true'],
+      ['(scheduled jobs|what is scheduled)', 'scheduled:true'],
       '(is it done|progress|are you done)',
       '(migration|backup|clone|download|restore|update) (progress|running)',
       '(migration|clone|download|restore) (status|failed|stuck)',
     ],
-    es: ['(trabajos|ya terminó|cuánto falta)', 'cómo va la migración', ['trabajos programados', 'scheduled:true']],
+    es: [
+      '(trabajos|ya terminó|cuánto falta)',
+      'cómo va la migración',
+      ['(trabajos programados|qué hay programado)', 'scheduled:true'],
+    ],
   },
   examples: [
     { say: 'job list', answers: true },

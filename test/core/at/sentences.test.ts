@@ -56,3 +56,18 @@ test.each([
   'i will restart web tonight',
   'close the incident at 2am',
 ])('%j offers no change', (typed) => expect(listChanges(typed)).toEqual([]))
+
+test.each([
+  ['start', 'vm start'],
+  ['power on', 'vm start'],
+  ['enciende todo', 'cluster start'],
+  ['turn everything back on', 'cluster start'],
+  ['turn everything off', 'cluster shutdown'],
+  ['apaga todo', 'cluster shutdown'],
+  ['anything down?', 'down'],
+  ['what is scheduled for tonight', 'job list scheduled:true'],
+  ['qué está programado para esta noche', 'job list scheduled:true'],
+  ['cancel the scheduled reboot', 'job cancel'],
+])('%j means %s, and nothing else', (typed, line) => {
+  expect(interpret(typed, catalogue, inventory, ['ana']).readings.map((reading) => reading.line)).toEqual([line])
+})
