@@ -154,7 +154,7 @@ const es: Same<typeof en> = {
     startedSince: 'El clúster ya se inició después.',
     checkNodes: 'Revisa estos nodos en su consola y apágalos ahí: {nodes}.',
     forced: 'Detenidos a la fuerza, con pérdida de los datos sin guardar: {guests}.',
-    leftToNodes: 'No se los vio detenerse, y quedan a cargo del apagado de su nodo: {guests}.',
+    leftToNodes: 'Puede que sigan en ejecución, y se apagan con su nodo: {guests}.',
     hurried: 'La batería no alcanzaba para el orden de inicio, así que los guests restantes se apagaron juntos.',
     backupAborted: 'El respaldo en curso en {node} se canceló para ahorrar batería.',
     flagsNotSet:

@@ -94,7 +94,7 @@ const es: Same<typeof en> = {
     noSender: 'Wake-on-LAN necesita un nodo encendido. Enciende uno y Quorum intentará despertar a los demás.',
     deviceFailed: 'el dispositivo de encendido falló: {why}.',
     notBack: 'todavía sin respuesta. Revisa la energía, la red y la consola.',
-    goesOn: 'El encendido continúa solo cuando los nodos respondan.',
+    goesOn: 'El encendido continúa por sí mismo cuando los nodos respondan.',
     allOn: 'Todos los nodos están encendidos',
 
     up: 'El clúster {cluster} funciona de nuevo: {count} guests de vuelta',
