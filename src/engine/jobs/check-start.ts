@@ -27,7 +27,9 @@ export async function checkStart(run: Run, parts: Parts): Promise<void> {
   const mustRestore = await run.mustRestore()
   if (cancelledBy !== undefined && !mustRestore) throw new Cancelled(record.id)
   if (starts > startsAllowed) {
-    throw new Refused('keeps-crashing', { starts: startsAllowed, left: await run.leftovers(), job: record.id })
+    // The refusal's own sentence ends with a full stop.
+    const left = (await run.leftovers()).replace(/\.$/, '')
+    throw new Refused('keeps-crashing', { starts: startsAllowed, left, job: record.id })
   }
 
   const refusal = (await checkAge(record, parts)) ?? (await checkRights(record, parts, { mustRestore }))

@@ -16,8 +16,8 @@ beforeAll(async () => {
 
 afterAll(() => testRedis.close())
 
-function installationWith(hooks: StepHooks = {}) {
-  const start = startGuestWorker(hooks)
+function installationWith(hooks: StepHooks = {}, changes: Partial<ReturnType<typeof startGuestWorker>> = {}) {
+  const start = { ...startGuestWorker(hooks), ...changes }
   return toyInstallation(testRedis, { workers: { start }, commands: toyCommands(start, newToyState()) })
 }
 
@@ -125,12 +125,15 @@ describe.concurrent('a job that meets', () => {
 describe.concurrent('a job whose process', () => {
   test('dies of it five times in a row is ended, and what exists is listed', async () => {
     let starts = 0
-    const { worker, order, ended, expireLocks, card, cluster } = installationWith({
-      look: () => {
-        starts += 1
-        return new Promise(() => {})
+    const { worker, order, ended, expireLocks, card, cluster } = installationWith(
+      {
+        look: () => {
+          starts += 1
+          return new Promise(() => {})
+        },
       },
-    })
+      { leftovers: async () => ['It has made guest 100.'] },
+    )
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     for (let crash = 1; crash <= 5; crash++) {
       const process = worker()
@@ -142,7 +145,7 @@ describe.concurrent('a job whose process', () => {
     expect(await ended(id)).toMatchObject({ state: 'failed', error: { code: 'keeps-crashing' } })
     expect(starts).toBe(5)
     expect(cluster.writes).toEqual([])
-    expect((await card(id))?.error?.says).toContain('guest 100')
+    expect((await card(id))?.error?.says).toMatch(/: It has made guest 100\.$/)
   })
 
   test('dies often but gets further each time is no such job', async () => {
