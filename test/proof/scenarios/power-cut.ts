@@ -33,6 +33,8 @@ const sample: Story = { pve: '9.2', deaths: 'sample' }
 const mostRounds = 16
 /** The sample is killed at one of so many points. */
 const sampledEvery = 25
+/** A job is ended after five deaths without a stored step, and the points of nodes or guests that it handles at once add up to more. */
+const mostDeathsInRow = 4
 /** Before 9.2, a node that is left without quorum resets itself after a minute. One takeover fits into that, and two do not. */
 const pauseSeconds = 120
 /** A job's own pauses are real, so a fast clock would stretch them beyond the minute of the watchdog. */
@@ -117,6 +119,8 @@ class Deaths {
   #seenCount = 0
   #hasReachedNodes = false
   #lastDeathAtSeconds = -Infinity
+  #hasJob = false
+  #deathsInRow = 0
 
   constructor(proof: ProofInstallation, story: Story, { tried, postponed }: Points) {
     this.#cluster = proof.installation.sim.cluster
@@ -125,26 +129,45 @@ class Deaths {
 
     killOnceAt(proof, tried, { isWanted: (point) => this.#decide(point), rename: (point) => this.#name(point) })
     proof.findSecondMs = () => (this.#isWatchdogAtRisk() ? slowSecondMs : 'usual')
+
+    const { around } = proof
+    proof.around = (what, proceed) => around(what, () => proceed().finally(() => this.#followJob(what)))
+  }
+
+  #followJob(stored: string): void {
+    const isQueued = stored.startsWith('queue ') && !this.#hasJob
+    if (isQueued || /^(step|intent|upid):/.test(stored)) this.#deathsInRow = 0
+    if (isQueued) this.#hasJob = true
+    if (stored === 'end') this.#hasJob = false
   }
 
   #name = (point: string): string => `${this.half}: ${point}`
 
   #decide(point: string): boolean {
-    if (this.#story.deaths === 'sample') return ++this.#seenCount % sampledEvery === 0
+    if (!this.#isInStory(point)) return false
 
-    if (this.#story.deaths === 'crash-loop') {
-      // The phase `down` is the last thing that is stored before the commands.
-      this.#hasReachedNodes ||= point.includes('record ["down"')
-      return this.#hasReachedNodes && this.half === 'battery'
-    }
-
-    const nowSeconds = this.#cluster.clock.now()
-    if (this.#isWatchdogAtRisk() && nowSeconds < this.#lastDeathAtSeconds + pauseSeconds) {
-      this.#postponed.add(this.#name(point))
+    if (this.#isTooSoon()) {
+      if (this.#story.deaths === 'everywhere') this.#postponed.add(this.#name(point))
       return false
     }
-    this.#lastDeathAtSeconds = nowSeconds
+
+    this.#lastDeathAtSeconds = this.#cluster.clock.now()
+    this.#deathsInRow++
     return true
+  }
+
+  #isInStory(point: string): boolean {
+    if (this.#story.deaths === 'everywhere') return true
+    if (this.#story.deaths === 'sample') return ++this.#seenCount % sampledEvery === 0
+
+    // The phase `down` is the last thing that is stored before the commands.
+    this.#hasReachedNodes ||= point.includes('record ["down"')
+    return this.#hasReachedNodes && this.half === 'battery'
+  }
+
+  #isTooSoon(): boolean {
+    if (this.#hasJob && this.#deathsInRow >= mostDeathsInRow) return true
+    return this.#isWatchdogAtRisk() && this.#cluster.clock.now() < this.#lastDeathAtSeconds + pauseSeconds
   }
 
   /** Some nodes have their command, and others wait for it with HA armed. */
