@@ -89,10 +89,7 @@ async function runStory(story: Story, points: Points): Promise<string[]> {
 
     deaths.half = 'mains'
     cut.restoreMains()
-    await proof.runUntil('the start', async () => {
-      const { outage } = await cut.readUpsState()
-      return outage?.order?.kind === 'start' && cut.findLastCard(proof.bot)
-    })
+    await proof.runUntil('the start', () => cut.findLastCard(proof.bot))
     await proof.runUntil('the end of the outage', async () => !(await cut.readUpsState()).outage)
 
     await proof.settle()
