@@ -1,5 +1,4 @@
 /** The files in the data folder that belong to the data in Redis. The key, a private Redis and the lab are not among them. */
-import { existsSync } from 'node:fs'
 import { appendFile, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
@@ -25,24 +24,43 @@ export function isDataFile(path: string, prefix: string): boolean {
   return [...jobLists, ...replacedNames(prefix)].includes(names[0]!) && !names.includes('..')
 }
 
+/** Safe while Quorum writes these files. */
 export async function readDataFiles(dataDir: string, prefix: string): Promise<StoredFile[]> {
   const files: StoredFile[] = []
-  const paths = [...jobLists, ...replacedNames(prefix)]
+
+  // The loop also visits the paths that are added while it runs.
+  const paths = new Set([...jobLists, ...replacedNames(prefix)])
+  const addEntriesOf = async (folder: string): Promise<void> => {
+    for (const name of await listFinishedFiles(join(dataDir, folder))) paths.add(`${folder}/${name}`)
+  }
+
   for (const path of paths) {
     const fullPath = join(dataDir, path)
-    if (!existsSync(fullPath)) continue
 
-    const stats = await stat(fullPath)
-    if (stats.isDirectory()) {
-      // The loop also visits the paths that are added here.
-      const names = await readdir(fullPath)
-      paths.push(...names.map((name) => `${path}/${name}`))
-    } else {
-      files.push({ path, base64: await readFile(fullPath, 'base64') })
+    try {
+      const stats = await stat(fullPath)
+      if (stats.isDirectory()) await addEntriesOf(path)
+      else files.push({ path, base64: await readFile(fullPath, 'base64') })
+    } catch (error) {
+      if (!isMissing(error)) throw error
+
+      // The archive replaces the file of a month by one with another name, which the folder's listing may have missed.
+      if (path.includes('/')) await addEntriesOf(dirname(path))
     }
   }
   return files
 }
+
+async function listFinishedFiles(folder: string): Promise<string[]> {
+  try {
+    return (await readdir(folder)).filter((name) => !name.endsWith('.draft'))
+  } catch (error) {
+    if (isMissing(error)) return []
+    throw error
+  }
+}
+
+const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT'
 
 export async function restoreDataFiles(dataDir: string, prefix: string, files: readonly StoredFile[]): Promise<void> {
   for (const name of replacedNames(prefix)) await rm(join(dataDir, name), { recursive: true, force: true })
