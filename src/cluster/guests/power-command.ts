@@ -136,6 +136,10 @@ export function powerCommand(worker: PowerWorker, command: PowerCommand): Comman
       if (plan.kind === 'run' && facts !== present) {
         const warning = present.state.status === 'stopped' ? 'stoppedNow' : 'runningNow'
         plan.warnings.unshift(context.say(warning, { name: facts.guest.name }))
+
+        // The plan's state is only assumed, and the warning has the real one.
+        const { labels } = context.services.words[context.asker.language]
+        plan.shows = plan.shows.filter(({ name }) => name !== labels.status)
       }
       return plan
     },

@@ -150,6 +150,7 @@ test('a shutdown for the night and a start for the morning both run, also after 
   await order(evening, 'vm shutdown nightly at:in 2h', 'night')
   const start = await order(evening, 'vm start nightly at:in 10h', 'morning')
   expect(JSON.stringify(start.message.fields)).toContain('nightly is running now')
+  expect(start.message.fields?.map(({ name }) => name)).not.toContain('State')
   await order(evening, 'vm snapshot nightly between', 'snapshot')
   expect((await readResult(evening, 'snapshot')).state).toBe('ok')
 
