@@ -94,7 +94,7 @@ return 1`
 type RunField = 'plan' | `step:${string}` | `intent:${string}` | `upid:${string}` | `log:${string}`
 
 /** Once one of these is stored, a job goes on as it was planned. */
-const isProgress = (field: string): boolean => /^(step|intent|upid):/.test(field)
+export const isProgress = (field: string): boolean => /^(step|intent|upid):/.test(field)
 
 /** Everything that is stored of a job. Values that this installation has not signed are undefined. */
 export interface StoredRun {

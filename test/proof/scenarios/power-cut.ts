@@ -4,6 +4,7 @@ import { startOncall } from '../../../src/app/oncall.ts'
 import { openRuntime } from '../../../src/app/runtime.ts'
 import { startWatchers } from '../../../src/app/watch.ts'
 import { startIncidentUpdaters } from '../../../src/app/worker/incidents.ts'
+import { isProgress } from '../../../src/engine/jobs/runs.ts'
 import type { SimCluster } from '../../../src/simulator/model.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { PowerCut } from '../../features/power/power-cut.ts'
@@ -133,7 +134,7 @@ class Deaths {
 
   #followJob(stored: string): void {
     const isQueued = stored.startsWith('queue ') && !this.#hasJob
-    if (isQueued || /^(step|intent|upid):/.test(stored)) this.#deathsInRow = 0
+    if (isQueued || isProgress(stored)) this.#deathsInRow = 0
     if (isQueued) this.#hasJob = true
     if (stored === 'end') this.#hasJob = false
   }
