@@ -14,6 +14,7 @@ import { Inbox, startInbox } from '../engine/messaging/inbox.ts'
 import type { StoredCard } from '../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../engine/messaging/preferences.ts'
 import { ready } from '../engine/store/redis.ts'
+import { lessons } from '../features/course/syllabus.ts'
 import { RightsBoard } from '../features/doctor/rights-board.ts'
 import { probeCarrier } from '../features/incidents/oncall/heartbeat.ts'
 import { keepAudit, readEnds } from './audit.ts'
@@ -150,7 +151,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   services.alerts = alerts
 
   const folder = lab ? join(environment.dataDir, 'lab') : environment.dataDir
-  const router = await openRouter({ runtime, services, environment, key, folder }, membership)
+  const router = await openRouter({ runtime, services, environment, key, folder, lessons }, membership)
   const { registry } = router
   closers.push(router.close)
 

@@ -1,11 +1,11 @@
 import type { Alerts } from './alerts.ts'
 import type { AuditEntry, WriteAudit } from './audit.ts'
 import type { Card, Outbox } from './cards/outbox.ts'
-import type { ApprovalClass } from './command.ts'
+import type { ApprovalClass, ChangePlan } from './command.ts'
 import type { Refused, Unavailable } from './errors.ts'
 import type { Language, Locale } from './language.ts'
 import type { ActionId, Target } from './message.ts'
-import type { Enqueue, PendingOrders } from './orders/order.ts'
+import type { Enqueue, Order, PendingOrders } from './orders/order.ts'
 import type { ProxmoxPort } from './ports.ts'
 import type { OwnWords } from './refusal.ts'
 import type { Identity } from './roles.ts'
@@ -80,6 +80,8 @@ export interface DispatchServices extends Services {
    * @param about the change, for the audit trail
    */
   once(about: Omit<AuditEntry, 'kind'> & { card: string }, change: () => Promise<void>): Promise<void>
+  /** Called for each change once it is agreed, before it is queued or made. The lab of a student keeps them for the course. */
+  observeChange?(order: Order, plan: ChangePlan): Promise<void>
   /** How many other people must approve a command of this class. */
   approvals(approvalClass: ApprovalClass): number
   /** A requester whom nobody could approve may confirm again after this time. Absent: never. */

@@ -10,6 +10,7 @@ import { answerLine, groupOf, refuse } from './answers.ts'
 import type { Host } from './installation.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
+import type { StudentLab } from './student-lab.ts'
 
 /** A student who sends more at once would take the places of the others in the inbox. */
 const maxWaitingEvents = 15
@@ -69,7 +70,10 @@ export class ClassDispatch {
 
     const seat = this.#registry.seatOf(identity)
     if (!seat) return refuse(clicked, services, 'not-started')
-    await this.#runInLab(seat, clicked, (dispatch) => dispatch.click({ ...clicked, target: card.target }))
+    await this.#runInLab(seat, clicked, (dispatch, lab) => {
+      if (line !== '') lab.offeredLines.addPressedButton(card.message, line)
+      return dispatch.click({ ...clicked, target: card.target })
+    })
   }
 
   async #enroll(typed: TypedLine): Promise<Seat | 'class-full'> {
@@ -97,14 +101,18 @@ export class ClassDispatch {
     return `${typed.event}:moved`
   }
 
-  async #runInLab(seat: Seat, event: TypedLine | Click, run: (dispatch: Dispatch) => Promise<void>): Promise<void> {
+  async #runInLab(
+    seat: Seat,
+    event: TypedLine | Click,
+    run: (dispatch: Dispatch, lab: StudentLab) => Promise<void>,
+  ): Promise<void> {
     const services = this.#services
     const { language } = await readLocale(event, services)
     if (seat.queue.waitingCount >= maxWaitingEvents)
       return refuse(event, services, 'too-many-lines', { count: maxWaitingEvents })
 
     try {
-      await seat.use((lab) => lab.handle(language, (labServices) => run(new Dispatch(labServices))))
+      await seat.use((lab) => lab.handle(language, (labServices) => run(new Dispatch(labServices), lab)))
     } catch (error) {
       // The inbox hands the event in again when Redis is back.
       if (error instanceof Unavailable) throw error

@@ -16,6 +16,7 @@ import { conversationOf } from '../../features/course/classroom/conversation.ts'
 import { practiceSecrets } from '../../features/course/classroom/practice-secrets.ts'
 import { practiceCluster } from '../../features/course/classroom/student.ts'
 import type { StudentRecord } from '../../features/course/classroom/student-files.ts'
+import type { Lesson } from '../../features/course/lesson.ts'
 import type { DrillServices } from '../../features/drills/drills.ts'
 import { KnownNodes } from '../../proxmox/known-nodes.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
@@ -32,6 +33,8 @@ export interface Host {
   key: Buffer
   /** The folder below which students are stored. */
   folder: string
+  /** In the order of the course. */
+  lessons: readonly Lesson[]
 }
 
 export interface Installation {
@@ -51,7 +54,7 @@ interface Options {
   sim: RunningSim
   language: Language
   outbox: BullOutbox
-  services: Pick<DispatchServices, 'student' | 'preferences'>
+  services: Pick<DispatchServices, 'student' | 'preferences' | 'observeChange'>
 }
 
 const studentPrefix = ({ runtime }: Host, clusterId: string): string => `${runtime.prefix}-student-${clusterId}`

@@ -5,7 +5,7 @@ import { requestEach } from '../../core/parallel.ts'
 import { Access, holds, type Identity, type Membership } from '../../core/roles.ts'
 import { conversationOf } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
-import type { HardwareChange } from '../../features/course/classroom/student.ts'
+import type { HardwareChange } from '../../features/course/classroom/starting-state.ts'
 import {
   languageOf,
   newClusterId,
@@ -13,6 +13,7 @@ import {
   type StudentRecord,
 } from '../../features/course/classroom/student-files.ts'
 import type { Teaching } from '../../features/course/classroom/teaching.ts'
+import type { Lesson } from '../../features/course/lesson.ts'
 import type { Host } from './installation.ts'
 import { Seat } from './seat.ts'
 
@@ -24,6 +25,7 @@ type NewStudent = Pick<StudentRecord, 'identity' | 'name' | 'chatLanguage' | 'pe
  */
 export class Registry implements Teaching {
   readonly size: number
+  readonly lessons: readonly Lesson[]
   isOpen = false
   readonly #host: Host
   readonly #files: StudentFiles
@@ -41,6 +43,7 @@ export class Registry implements Teaching {
     ] as const
 
     this.size = size
+    this.lessons = host.lessons
     this.#host = host
     this.#courseAccess = new Access(grants, config.people, membership)
     this.#enrolledKey = `${prefix}:classroom:students`

@@ -1,8 +1,12 @@
 import { CardStage } from '../../core/cards/outbox.ts'
+import type { ChangePlan } from '../../core/command.ts'
 import type { DispatchServices } from '../../core/events.ts'
 import type { Language } from '../../core/language.ts'
+import type { Order } from '../../core/orders/order.ts'
 import type { Preferences } from '../../core/services.ts'
+import { addActiveTime, addGivenLine } from '../../features/course/classroom/effort.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
+import { OfferedLines } from '../../features/course/classroom/offered-lines.ts'
 import { practiceCluster, type Student } from '../../features/course/classroom/student.ts'
 import {
   languageOf,
@@ -14,8 +18,15 @@ import { StudentOutbox } from '../../features/course/classroom/student-outbox.ts
 import { type LabState, labState } from '../../simulator/lab-state.ts'
 import { isIdle, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
+import { readHistory, recordHistory } from './cluster-history.ts'
 import { deleteInstallation, type Host, type Installation, startInstallation } from './installation.ts'
-import { changeHardware, startSimulation, switchesOf } from './simulation.ts'
+import { changeHardware, switchesOf } from './run-step.ts'
+import { startSimulation } from './simulation.ts'
+
+const maxKeptChanges = 100
+
+/** These are the hands of the student in the server room. The other `learn` commands only lead through the course. */
+const hardwareCommands = ['learn cut', 'learn restore']
 
 /** A student's simulated cluster and the installation that manages it, while they run. `Seat` makes one call at a time. */
 export class StudentLab {
@@ -23,6 +34,9 @@ export class StudentLab {
   readonly #files: StudentFiles
   readonly #record: StudentRecord
   readonly #outbox: StudentOutbox
+  readonly offeredLines: OfferedLines
+  readonly student: Student
+  #lastLineAtMs = Date.now()
   #sim!: RunningSim
   #installation!: Installation
   /** The cluster that runs. After a reset the record names another one. */
@@ -32,13 +46,16 @@ export class StudentLab {
     this.#host = host
     this.#files = files
     this.#record = record
-    this.#outbox = new StudentOutbox(record, host.runtime)
+    this.offeredLines = new OfferedLines(host.services.catalogue)
+    this.#outbox = new StudentOutbox(record, host.runtime, ({ message }) => this.offeredLines.addTexts(message))
+    this.student = this.#createStudent()
   }
 
   static async start(host: Host, files: StudentFiles, record: StudentRecord): Promise<StudentLab> {
     const lab = new StudentLab(host, files, record)
     lab.#sim = await lab.#loadCluster()
     lab.#clusterId = record.clusterId
+    recordHistory(lab.#sim.cluster)
 
     try {
       await lab.#startInstallation()
@@ -67,17 +84,22 @@ export class StudentLab {
 
   state = (): LabState => labState(this.#sim.cluster)
 
-  readonly student: Student = {
-    progress: () => structuredClone(this.#record.progress),
-    saveProgress: (progress) => this.#update({ progress }),
-    cluster: {
-      proxmox: () => this.services.clusters.get(practiceCluster),
-      reset: (startingState) => this.#update({ startingState, clusterId: newClusterId() }),
-      nodes: () => this.#sim.cluster.nodes.map(switchesOf),
-      change: (change) => changeHardware(this.#sim.cluster, change),
-      speed: () => this.#sim.cluster.clock.speed,
-      setSpeed: (speed) => this.#sim.cluster.clock.setSpeed(speed),
-    },
+  #createStudent(): Student {
+    return {
+      lessons: this.#host.lessons,
+      progress: () => structuredClone(this.#record.progress),
+      saveProgress: (progress) => this.#update({ progress }),
+      cluster: {
+        proxmox: () => this.services.clusters.get(practiceCluster),
+        reset: (startingState) => this.#update({ startingState, clusterId: newClusterId(), changes: [] }),
+        changes: () => this.#record.changes ?? [],
+        history: () => readHistory(this.#sim.cluster),
+        nodes: () => this.#sim.cluster.nodes.map(switchesOf),
+        change: (change) => changeHardware(this.#sim.cluster, change),
+        speed: () => this.#sim.cluster.clock.speed,
+        setSpeed: (speed) => this.#sim.cluster.clock.setSpeed(speed),
+      },
+    }
   }
 
   readonly #preferences: Preferences = {
@@ -88,6 +110,12 @@ export class StudentLab {
   /** Handles a line or a click of the student. */
   async handle(chatLanguage: Language, work: (services: DispatchServices) => Promise<void>): Promise<void> {
     if (chatLanguage !== this.#record.chatLanguage) await this.#update({ chatLanguage })
+
+    // The time is written with the next change of the record, so that a line that only reads costs no write.
+    const nowMs = Date.now()
+    this.#record.progress = addActiveTime(this.#record.progress, (nowMs - this.#lastLineAtMs) / 1000)
+    this.#lastLineAtMs = nowMs
+
     await work(this.services)
 
     const hasLanguageChanged = this.#installation.language !== this.#language
@@ -109,6 +137,7 @@ export class StudentLab {
       await this.#installation.stopWorker()
       await settle(this.#sim.cluster)
       await this.saveIfIdle()
+      await this.#files.saveRecord(this.#record)
     } finally {
       await this.#close()
     }
@@ -133,6 +162,17 @@ export class StudentLab {
         'a replaced practice cluster was not deleted',
       )
     }
+  }
+
+  async #keepChange({ path, line }: Order, { kind, title, explain }: ChangePlan): Promise<void> {
+    if (kind === 'act' && !hardwareCommands.includes(path)) return
+
+    const origin = this.offeredLines.has(line) ? 'card' : 'own'
+    const { changes = [], progress } = this.#record
+    await this.#update({
+      changes: [...changes, { path, line, title, explain, origin } as const].slice(-maxKeptChanges),
+      progress: origin === 'card' ? addGivenLine(progress, this.offeredLines.normalize(line)) : progress,
+    })
   }
 
   async #close(): Promise<void> {
@@ -176,7 +216,11 @@ export class StudentLab {
       sim: this.#sim,
       language: this.#language,
       outbox: this.#outbox,
-      services: { student: this.student, preferences: this.#preferences },
+      services: {
+        student: this.student,
+        preferences: this.#preferences,
+        observeChange: (order, plan) => this.#keepChange(order, plan),
+      },
     })
   }
 }

@@ -138,6 +138,7 @@ export async function actNow(
   const { card, requester: who, target, cluster, path, line } = order
 
   await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
+    await services.observeChange?.(order, plan)
     const message: Message = { state: 'ok', ...(await plan.act(order.card)) }
     if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
 
@@ -157,6 +158,7 @@ export async function startJob(
 ): Promise<void> {
   const job = await prepareJob(order, plan, services, agreement)
   await auditOrder('ordered', order, services, { changePlan: plan, approvals: job.approvedBy, job: job.id })
+  await services.observeChange?.(order, plan)
 
   // The card comes first: after a crash in between, the chat sends the line again and the job is queued then. In the opposite
   // order the card could be missing for good.

@@ -1,7 +1,8 @@
 import { fill, type Language, type Values } from '../../core/language.ts'
 import type { Services } from '../../core/services.ts'
 import type { Proxmox, Resources } from '../../proxmox/port.ts'
-import type { Progress, StartingState } from './classroom/student.ts'
+import type { StartingState } from './classroom/starting-state.ts'
+import type { Progress } from './classroom/student.ts'
 
 export const answerLetters = ['a', 'b', 'c'] as const
 export type AnswerLetter = (typeof answerLetters)[number]
@@ -9,6 +10,7 @@ export type AnswerLetter = (typeof answerLetters)[number]
 export interface Lesson {
   /** Progress is stored under it, so it never changes. */
   id: string
+  title: Record<Language, string>
   /** The course is complete without it. */
   isOptional?: boolean
   start: StartingState

@@ -1,5 +1,5 @@
 /** The parts from which lessons build their starting states. */
-import type { ApiCall, StartingStep } from './classroom/student.ts'
+import type { ApiCall, StartingStep } from './classroom/starting-state.ts'
 
 export const nodeNames = ['pve1', 'pve2', 'pve3'] as const
 

@@ -6,7 +6,8 @@ import { z } from 'zod'
 import { type Language, languages } from '../../../core/language.ts'
 import type { Identity } from '../../../core/roles.ts'
 import { studentIdOf } from './conversation.ts'
-import type { Progress, StartingState } from './student.ts'
+import type { StartingState } from './starting-state.ts'
+import type { OrderedChange, Progress } from './student.ts'
 
 export interface StudentRecord {
   identity: Identity
@@ -22,6 +23,8 @@ export interface StudentRecord {
   clusterId: string
   /** The state in which that cluster began. */
   startingState: StartingState
+  /** What the student has ordered on that cluster. */
+  changes?: OrderedChange[]
 }
 
 export const languageOf = (record: StudentRecord): Language => record.chosenLanguage ?? record.chatLanguage

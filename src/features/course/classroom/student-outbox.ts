@@ -8,15 +8,22 @@ import { languageOf, type StudentRecord } from './student-files.ts'
 /** The only way out of a student's lab. Whomever a card is addressed to, it reaches that student and nobody else. */
 export class StudentOutbox extends BullOutbox {
   readonly #student: StudentRecord
+  readonly #observe: (card: Card) => void
 
-  constructor(student: StudentRecord, { queueRedis, prefix, seal }: { queueRedis: Redis; prefix: string; seal: Seal }) {
+  constructor(
+    student: StudentRecord,
+    { queueRedis, prefix, seal }: { queueRedis: Redis; prefix: string; seal: Seal },
+    observe: (card: Card) => void,
+  ) {
     super(queueRedis, prefix, seal)
     this.#student = student
+    this.#observe = observe
   }
 
   override put({ onlyTo, origin, ...card }: Card): Promise<boolean> {
     const student = this.#student.identity
     const readdressed = { language: languageOf(this.#student), ...card, target: conversationOf(student), student }
+    this.#observe(readdressed)
     return super.put(isAnswerToCommand(card) ? withoutThread(readdressed) : readdressed)
   }
 }

@@ -1,12 +1,18 @@
 /** What the `learn` commands use. docs/develop/architecture.md shows how a student's lab is kept apart from everything else. */
+import type { Explanation } from '../../../core/command.ts'
 import type { Language } from '../../../core/language.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
+import type { ExamAttempt } from '../exam/attempt.ts'
+import type { Lesson } from '../lesson.ts'
 import type { Weights } from '../platforms.ts'
+import type { HardwareChange, StartingState } from './starting-state.ts'
 
 /** The name of every student's cluster, for the services that ask for one. */
 export const practiceCluster = 'practice'
 
 export interface Student {
+  /** In the order of the course. The teacher's own lessons follow the built-in ones. */
+  lessons: readonly Lesson[]
   progress(): Progress
   saveProgress(progress: Progress): Promise<void>
   cluster: StudentCluster
@@ -17,6 +23,10 @@ export interface StudentCluster {
   proxmox(): Proxmox
   /** The hardware as it really is, also while no node answers. */
   nodes(): NodeSwitches[]
+  /** What the student has ordered since the last reset, oldest first. */
+  changes(): readonly OrderedChange[]
+  /** What has happened to guests since the last reset, oldest first. A live migration is no stop and no start. */
+  history(): readonly ClusterHappening[]
   /** Replaces the cluster, its clock, jobs, incidents and drill reports, after this command and before the next one. */
   reset(state: StartingState): Promise<void>
   /** @throws Error if the cluster has no such node */
@@ -33,37 +43,31 @@ export interface NodeSwitches {
   hasPulledDisk: boolean
 }
 
-/** What a person would do by hand in the server room. */
-export interface HardwareChange {
-  kind: 'cut-power' | 'restore-power' | 'cut-network' | 'restore-network' | 'cut-disk' | 'restore-disk'
-  node: string
-}
-
-/** A scenario of the simulator, and what is done to it before the student gets it. The steps take no real time. */
-export interface StartingState {
-  /** `empty`: three hosts in no cluster. `cluster`: three nodes with shared storages and a template. */
-  scenario: 'empty' | 'cluster'
-  steps: readonly StartingStep[]
-}
-
-export type StartingStep =
-  | ApiCall
-  | HardwareChange
-  | { kind: 'wait'; seconds: number }
-  | { kind: 'boot-from-usb'; node: string }
-
-/** A call as root@pam, on the node that the path names or else on pve1. The next step waits for the end of its task. */
-export interface ApiCall {
-  kind: 'call'
-  method: 'POST' | 'PUT' | 'DELETE'
+/** A change that a student has ordered. */
+export interface OrderedChange {
+  /** The command, such as `vm start`. */
   path: string
-  params: Readonly<Record<string, string | number>>
+  /** As it was typed, or as its button has it. */
+  line: string
+  title: string
+  explain: Explanation
+  /** `card`: the student pressed a button for it, or sent a line that a card had spelled out. */
+  origin: 'own' | 'card'
 }
+
+/** Something that happened in the cluster after the student got it. */
+export type ClusterHappening =
+  | { kind: 'guest-started'; vmid: number; node: string; offlineNodes: string[] }
+  | { kind: 'guest-shut-down' | 'guest-killed' | 'guest-lost-with-node'; vmid: number; node: string }
 
 /** Stored as JSON. */
 export interface Progress {
   /** The id of the open lesson. A student who has only joined has none. */
   lessonId?: string
+  /** What the student's cluster is prepared for. Records without it are in the guided part. */
+  part?: 'guided' | 'challenge' | 'exam'
+  /** Oldest first. The first is graded, and the others are practice. */
+  exams?: ExamAttempt[]
   /** By the id of the lesson. */
   results: Record<string, LessonResult>
   /** The latest weights with which the student has compared the platforms in the open lesson. */
@@ -78,11 +82,26 @@ export interface LessonResult {
   wrongAnswerCount?: number
   checkCount: number
   hintCount: number
+  /** The time between the student's lines in both parts, without long pauses. */
+  activeSeconds?: number
+  /** It exists from the first `learn challenge`. The other fields are about the guided part. */
+  challenge?: ChallengeResult
+}
+
+export interface ChallengeResult {
+  /** The names, the numbers and the order of the answers follow from it. */
+  seed: number
+  hintCount: number
+  /** The changes that the student has taken from a card. Each counts as a hint, once. */
+  givenLines: string[]
+  isGoalMet?: boolean
+  /** Only the first answer to the question is graded. */
+  firstAnswer?: 'right' | 'wrong'
 }
 
 /** The open lesson, as the page shows it next to the chat. In texts, `/pve …` between backticks can be clicked. */
 export interface LessonView {
-  /** From 1. */
+  /** From 1. The exam has 0. */
   number: number
   title: string
   explanation: string

@@ -2,12 +2,15 @@
 import type { Asker, Services } from '../../../core/command.ts'
 import { Refused } from '../../../core/errors.ts'
 import type { Identity } from '../../../core/roles.ts'
-import type { HardwareChange } from './student.ts'
+import type { Lesson } from '../lesson.ts'
+import type { HardwareChange } from './starting-state.ts'
 import type { StudentRecord } from './student-files.ts'
 
 export interface Teaching {
   /** The number of students that the class has room for. */
   size: number
+  /** In the order of the course. */
+  lessons: readonly Lesson[]
   isTeacher(identity: Identity): Promise<boolean>
   /** Sorted by name. */
   students(): StudentRecord[]

@@ -9,6 +9,7 @@ const notMoved = {
 
 export const whyConverge: Lesson = {
   id: 'why-converge',
+  title: { en: 'Why converge', es: 'Por qué converger' },
   start: {
     scenario: 'cluster',
     steps: [createVm(web1, 'pve1'), startVm(web1, 'pve1'), createVm(db1, 'pve2'), waitForStatistics],

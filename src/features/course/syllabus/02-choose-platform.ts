@@ -14,6 +14,7 @@ const findings = {
 
 export const choosePlatform: Lesson = {
   id: 'choose-platform',
+  title: { en: 'Choosing a platform', es: 'Elegir una plataforma' },
   start: { scenario: 'cluster', steps: [] },
   terms: ['scalability', 'Proxmox VE', 'oVirt', 'OpenStack'],
   rightAnswer: 'c',

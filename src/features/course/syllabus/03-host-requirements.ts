@@ -12,6 +12,7 @@ const findings = {
 
 export const hostRequirements: Lesson = {
   id: 'host-requirements',
+  title: { en: 'What a server needs', es: 'Qué necesita un servidor' },
   start: { scenario: 'cluster', steps: [{ kind: 'boot-from-usb', node: 'pve3' }] },
   terms: ['VT-x', 'repository', 'SSD', 'RAID'],
   rightAnswer: 'a',

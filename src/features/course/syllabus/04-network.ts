@@ -16,6 +16,7 @@ const findings = {
 
 export const network: Lesson = {
   id: 'network',
+  title: { en: 'The network', es: 'La red' },
   start: { scenario: 'cluster', steps: [] },
   terms: ['bridge', 'network card', 'IP address', 'Corosync'],
   rightAnswer: 'b',

@@ -12,6 +12,7 @@ const findings = {
 
 export const createCluster: Lesson = {
   id: 'create-cluster',
+  title: { en: 'Create a cluster and join it', es: 'Crear un clúster y unirse' },
   start: { scenario: 'empty', steps: [] },
   terms: ['vote', 'fingerprint'],
   rightAnswer: 'c',

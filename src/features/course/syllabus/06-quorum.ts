@@ -15,6 +15,7 @@ const findings = {
 
 export const quorum: Lesson = {
   id: 'quorum',
+  title: { en: 'Quorum', es: 'El quórum' },
   start: { scenario: 'cluster', steps: [createVm(db1, 'pve1'), waitForStatistics] },
   terms: ['quorum', 'split brain', 'QDevice', 'incident'],
   rightAnswer: 'a',

@@ -15,6 +15,7 @@ const findings = {
 
 export const sharedStorage: Lesson = {
   id: 'shared-storage',
+  title: { en: 'Shared storage', es: 'Almacenamiento compartido' },
   start: {
     scenario: 'cluster',
     steps: [

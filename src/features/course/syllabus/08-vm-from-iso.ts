@@ -24,6 +24,7 @@ const findings = {
 
 export const vmFromIso: Lesson = {
   id: 'vm-from-iso',
+  title: { en: 'A VM from an ISO image', es: 'Una VM desde una imagen ISO' },
   start: { scenario: 'cluster', steps: [] },
   terms: ['ISO image', 'core', 'memory', 'VMID', 'console'],
   rightAnswer: 'a',

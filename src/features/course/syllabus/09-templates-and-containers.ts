@@ -15,6 +15,7 @@ const findings = {
 
 export const templatesAndContainers: Lesson = {
   id: 'templates-and-containers',
+  title: { en: 'Templates and containers', es: 'Plantillas y contenedores' },
   start: { scenario: 'cluster', steps: [] },
   terms: ['template', 'clone', 'container', 'kernel', 'guest', 'snapshot', 'backup'],
   rightAnswer: 'c',

@@ -29,6 +29,7 @@ const findings = {
 
 export const haGroups: Lesson = {
   id: 'ha-groups',
+  title: { en: 'High availability and HA groups', es: 'Alta disponibilidad y grupos de HA' },
   start: {
     scenario: 'cluster',
     steps: [

@@ -19,6 +19,7 @@ const findings = {
 
 export const shutdownAndCrash: Lesson = {
   id: 'shutdown-and-crash',
+  title: { en: 'A shutdown and a crash', es: 'Un apagado y una caída' },
   start: {
     scenario: 'cluster',
     steps: [createVm(web1, 'pve1'), startVm(web1, 'pve1'), ...protectWithHa(web1, 'pve1:3,pve2:2,pve3:1')],

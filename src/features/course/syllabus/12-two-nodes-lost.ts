@@ -4,6 +4,7 @@ import { createVm, db1, protectWithHa, startVm, web1 } from '../starting-steps.t
 
 export const twoNodesLost: Lesson = {
   id: 'two-nodes-lost',
+  title: { en: 'Two nodes lost, and the way back', es: 'Dos nodos perdidos y el camino de vuelta' },
   start: {
     scenario: 'cluster',
     steps: [

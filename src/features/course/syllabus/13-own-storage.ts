@@ -23,6 +23,7 @@ const findings = {
 
 export const ownStorage: Lesson = {
   id: 'own-storage',
+  title: { en: 'Your own storage from three servers', es: 'Tu propio almacenamiento con tres servidores' },
   isOptional: true,
   start: {
     scenario: 'cluster',

@@ -1,0 +1,29 @@
+/** Adds what a student does to the part of the course that is open. */
+import type { Progress } from './student.ts'
+
+/** A student who is silent for longer has left, or works on something else. */
+const maxPauseSeconds = 300
+
+export function addActiveTime(before: Progress, pauseSeconds: number): Progress {
+  const progress = structuredClone(before)
+  const seconds = Math.round(Math.min(pauseSeconds, maxPauseSeconds))
+
+  if (progress.part === 'exam') {
+    const exam = progress.exams?.at(-1)
+    if (exam && exam.grade === undefined) exam.activeSeconds += seconds
+  } else if (progress.lessonId !== undefined) {
+    const result = progress.results[progress.lessonId] ?? { checkCount: 0, hintCount: 0 }
+    progress.results[progress.lessonId] = { ...result, activeSeconds: (result.activeSeconds ?? 0) + seconds }
+  }
+  return progress
+}
+
+/** The line is kept with the challenge and not with the cluster, so that a reset does not undo the hint. */
+export function addGivenLine(before: Progress, line: string): Progress {
+  const progress = structuredClone(before)
+  const challenge = progress.results[progress.lessonId ?? '']?.challenge
+
+  const isGraded = progress.part === 'challenge' && challenge !== undefined && !challenge.isGoalMet
+  if (isGraded && !challenge.givenLines.includes(line)) challenge.givenLines.push(line)
+  return progress
+}

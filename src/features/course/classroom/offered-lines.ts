@@ -1,0 +1,53 @@
+import type { Catalogue } from '../../../core/catalogue.ts'
+import { Refused } from '../../../core/errors.ts'
+import { type Message, offerCode } from '../../../core/message.ts'
+import { tryReadLine } from '../../../core/orders/read-order.ts'
+import { assignArguments } from '../../../core/parsing/parse.ts'
+
+const commandInText = /`\/pve ([^`\n]+)`/g
+
+/** The commands that cards have given to a student: those in their texts, and those of the buttons that were pressed. */
+export class OfferedLines {
+  readonly #catalogue: Catalogue
+  readonly #offered = new Set<string>()
+
+  constructor(catalogue: Catalogue) {
+    this.#catalogue = catalogue
+  }
+
+  addTexts(message: Message): void {
+    if (repeatsTheStudent(message)) return
+
+    const { text = '', fields = [], table, error } = message
+    const texts = [text, ...fields.map(({ value }) => value), ...(table?.rows.flat() ?? []), error?.hint ?? '']
+    const lines = [...texts.join('\n').matchAll(commandInText)].map(([, line]) => line!)
+    for (const line of [...lines, ...(error?.commands ?? [])]) this.#offered.add(this.normalize(line))
+  }
+
+  /** A button that is only shown gives nothing away, because most cards of a guest have one for each of its verbs. */
+  addPressedButton(message: Message, line: string): void {
+    if (!repeatsTheStudent(message)) this.#offered.add(this.normalize(line))
+  }
+
+  has = (line: string): boolean => this.#offered.has(this.normalize(line))
+
+  /** Gives the same text for a line in either language, and with its arguments in any order. */
+  normalize(line: string): string {
+    const read = tryReadLine(line, this.#catalogue)
+    if (!read) return line
+
+    try {
+      const { values } = assignArguments(read.rest, read.entry.command)
+      const pairs = Object.entries(values).map(([name, value]) => `${name}:${value}`)
+      return [read.entry.path, ...pairs.sort()].join(' ').toLowerCase()
+    } catch (error) {
+      if (error instanceof Refused) return line
+      throw error
+    }
+  }
+}
+
+/** The answer to a sentence or a typing error offers only what the student has asked for. */
+function repeatsTheStudent({ error }: Message): boolean {
+  return error !== undefined && (error.code === offerCode || error.code.startsWith('unknown-'))
+}

@@ -1,0 +1,54 @@
+/** How a lesson is graded. The guided part gives no points, because its steps can be followed without reading. */
+import type { ChallengeResult, LessonResult, Progress } from './classroom/student.ts'
+import type { Lesson } from './lesson.ts'
+
+export const points = { goal: 7, question: 3, perHint: 2 }
+
+/** What a teacher sees of one student in one lesson, or in the exam. */
+export interface Marks {
+  hintCount: number
+  wrongAnswerCount: number
+  minutes: number
+  /** From 0 to 10. There is none until the goal of the challenge is met, or the exam is handed in. */
+  grade: number | undefined
+}
+
+export const countChallengeHints = ({ hintCount, givenLines }: ChallengeResult): number => hintCount + givenLines.length
+
+export const scoreGoal = (challenge: ChallengeResult): number =>
+  Math.max(0, points.goal - points.perHint * countChallengeHints(challenge))
+
+export function gradeChallenge(challenge: ChallengeResult | undefined): number | undefined {
+  if (!challenge?.isGoalMet) return undefined
+  return scoreGoal(challenge) + (challenge.firstAnswer === 'right' ? points.question : 0)
+}
+
+const toMinutes = (seconds: number): number => Math.ceil(seconds / 60)
+
+/** Hints and wrong answers are those of both parts. */
+export function markLesson({ hintCount, wrongAnswerCount = 0, activeSeconds = 0, challenge }: LessonResult): Marks {
+  return {
+    hintCount: hintCount + (challenge ? countChallengeHints(challenge) : 0),
+    wrongAnswerCount: wrongAnswerCount + (challenge?.firstAnswer === 'wrong' ? 1 : 0),
+    minutes: toMinutes(activeSeconds),
+    grade: gradeChallenge(challenge),
+  }
+}
+
+/** Finds the marks of the first exam, which is the one that counts. */
+export function markExam({ exams = [] }: Progress): Marks | undefined {
+  const [first] = exams
+  if (!first) return undefined
+
+  const { hintCount, wrongAnswerCount, activeSeconds, grade } = first
+  return { hintCount, wrongAnswerCount, minutes: toMinutes(activeSeconds), grade }
+}
+
+/** The mean grade of the required lessons, to one decimal. A lesson without a grade counts as 0. */
+export function averageGrade({ results }: Progress, lessons: readonly Lesson[]): number {
+  const grades = lessons
+    .filter(({ isOptional }) => !isOptional)
+    .map(({ id }) => gradeChallenge(results[id]?.challenge) ?? 0)
+  const sum = grades.reduce((total, grade) => total + grade, 0)
+  return Math.round((10 * sum) / grades.length) / 10
+}
