@@ -26,7 +26,7 @@ export default defineCommand({
   examples: [{ say: 'class export', refuses: 'no-class' }],
   async plan({ asker, say, services }) {
     const teaching = await requireTeacher(services, asker)
-    const text = resultsCsv(teaching.students(), asker.language)
+    const text = resultsCsv(teaching.students(), teaching.lessons, asker.language)
     return answer({ title: say('title'), files: [{ name: say('file'), text }] })
   },
 })

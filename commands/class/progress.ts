@@ -41,6 +41,11 @@ export default defineCommand({
     const title = say('title', { count: students.length, size: teaching.size })
     if (students.length === 0) return answer({ title, text: say('none') })
     const actions = [commandButton('class export', say('export'))]
-    return answer({ title, text: say('note'), table: progressTable(students, asker.language), actions })
+    return answer({
+      title,
+      text: say('note'),
+      table: progressTable(students, teaching.lessons, asker.language),
+      actions,
+    })
   },
 })

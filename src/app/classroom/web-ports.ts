@@ -3,7 +3,7 @@ import type { ClassroomPorts } from '../../chat/web/classroom.ts'
 import type { WebPorts } from '../../chat/web/server.ts'
 import { complete } from '../../core/parsing/complete.ts'
 import { conversationOf, isCourseChannel } from '../../features/course/classroom/conversation.ts'
-import { countPassed, lessonCount, progressTable } from '../../features/course/classroom/results.ts'
+import { countPassed, countRequired, progressTable } from '../../features/course/classroom/results.ts'
 import { course } from '../../features/course/course.ts'
 import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
 import type { Registry } from './registry.ts'
@@ -78,7 +78,8 @@ function classroomPorts(registry: Registry): ClassroomPorts {
       const state = (await seat.open()).state()
       const { progress, chosenLanguage = language } = seat.record
       const lesson = course.view(progress, chosenLanguage)
-      return { ...state, course: { lesson, passedCount: countPassed(progress), lessonCount } }
+      const passedCount = countPassed(progress, registry.lessons)
+      return { ...state, course: { lesson, passedCount, lessonCount: countRequired(registry.lessons) } }
     },
     cluster: async (identity) => (await (await requireSeat(identity)).open()).student.cluster,
     roster(language) {
@@ -86,7 +87,7 @@ function classroomPorts(registry: Registry): ClassroomPorts {
 
       const students = registry.students()
       const personalPins = students.flatMap(({ name, personalPin }) => (personalPin ? [[name, personalPin]] : []))
-      return { size: registry.size, table: progressTable(students, language), personalPins }
+      return { size: registry.size, table: progressTable(students, registry.lessons, language), personalPins }
     },
   }
 }

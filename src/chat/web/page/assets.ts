@@ -19,6 +19,8 @@ export type ClusterKind = 'none' | 'lab' | 'real'
 /** The page imports them from `../../../core/`, which a browser resolves to `/core/`. They import nothing themselves. */
 const coreScripts = ['job-id.js', 'message.js', 'table.js']
 
+const courseStyles = ['course/lesson.css', 'course/teacher.css']
+
 const here = dirname(fileURLToPath(import.meta.url))
 const root = packageRoot(here)
 const sources = join(root, 'src/chat/web/page')
@@ -56,13 +58,17 @@ export function pageAssets({
   cluster?: ClusterKind
 } = {}): Map<string, Asset> {
   const settings = `data-sign-in="${signIn}" data-course="${course}" data-cluster="${cluster}"`
-  const html = index.replace('<html lang="en">', `<html lang="en" ${settings}>`)
+  const styles = course === 'off' ? [] : courseStyles
+  const links = styles.map((name) => `<link rel="stylesheet" href="/page/${name}">`).join('')
+  const html = index.replace('<html lang="en">', `<html lang="en" ${settings}>`).replace('</head>', `${links}</head>`)
   const hasPanel = cluster !== 'none' || course !== 'off'
   const assets = new Map<string, Asset>([
     ['/', { body: Buffer.from(html), type: 'text/html; charset=utf-8' }],
     ['/page.css', file(join(sources, 'page.css'), 'text/css; charset=utf-8')],
     ['/page/icon.svg', file(join(sources, 'icon.svg'), 'image/svg+xml')],
   ])
+  for (const name of styles) assets.set(`/page/${name}`, file(join(sources, name), 'text/css; charset=utf-8'))
+
   const used = scripts()
     .filter((name) => course !== 'off' || !name.startsWith('course/'))
     .filter((name) => signIn === 'link' || name !== 'session-parts.js')

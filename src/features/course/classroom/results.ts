@@ -1,5 +1,5 @@
 import type { Language } from '../../../core/language.ts'
-import { course } from '../course.ts'
+import type { Lesson } from '../lesson.ts'
 import type { Progress } from './student.ts'
 import type { StudentRecord } from './student-files.ts'
 
@@ -14,23 +14,28 @@ const columns = {
   },
 }
 
-const requiredLessons = course.lessons.filter(({ isOptional }) => !isOptional)
+export const countRequired = (lessons: readonly Lesson[]): number =>
+  lessons.filter(({ isOptional }) => !isOptional).length
 
-export const lessonCount = requiredLessons.length
+export const countPassed = ({ results }: Progress, lessons: readonly Lesson[]): number =>
+  lessons.filter(({ id, isOptional }) => !isOptional && results[id]?.passedAt).length
 
-export const countPassed = ({ results }: Progress): number =>
-  requiredLessons.filter(({ id }) => results[id]?.passedAt).length
+/** The titles with their numbers, such as `1. Why converge`. */
+export const numberTitles = (lessons: readonly Lesson[], language: Language): string[] =>
+  lessons.map(({ title }, index) => `${index + 1}. ${title[language]}`)
 
 /** Checks and hints are those of the open lesson, so that the teacher sees who needs help now. */
 export function progressTable(
   students: readonly StudentRecord[],
+  lessons: readonly Lesson[],
   language: Language,
 ): { columns: string[]; rows: string[][] } {
+  const titles = numberTitles(lessons, language)
   const rows = students.map(({ name, progress }) => {
-    const lesson = course.view(progress, language)
+    const title = titles[lessons.findIndex(({ id }) => id === progress.lessonId)] ?? '-'
     const { checkCount = 0, hintCount = 0 } = progress.results[progress.lessonId ?? ''] ?? {}
-    const passed = `${countPassed(progress)}/${lessonCount}`
-    return [name, lesson ? `${lesson.number}. ${lesson.title}` : '-', passed, String(checkCount), String(hintCount)]
+    const passed = `${countPassed(progress, lessons)}/${countRequired(lessons)}`
+    return [name, title, passed, String(checkCount), String(hintCount)]
   })
   return { columns: columns[language].progress, rows }
 }
@@ -39,18 +44,18 @@ export function progressTable(
 const byteOrderMark = '\uFEFF'
 
 /** A row for each student: the totals, then for each lesson when it was passed. */
-export function resultsCsv(students: readonly StudentRecord[], language: Language): string {
-  const titles = course.lessons.map(({ title }, index) => `${index + 1}. ${title[language]}`)
+export function resultsCsv(students: readonly StudentRecord[], lessons: readonly Lesson[], language: Language): string {
+  const titles = numberTitles(lessons, language)
   const rows = students.map(({ name, identity, progress }) => {
     const results = Object.values(progress.results)
     return [
       textCell(name),
       textCell(identity),
-      countPassed(progress),
+      countPassed(progress, lessons),
       results.reduce((sum, { checkCount }) => sum + checkCount, 0),
       results.reduce((sum, { hintCount }) => sum + hintCount, 0),
       results.reduce((sum, { wrongAnswerCount = 0 }) => sum + wrongAnswerCount, 0),
-      ...course.lessons.map(({ id }) => progress.results[id]?.passedAt ?? ''),
+      ...lessons.map(({ id }) => progress.results[id]?.passedAt ?? ''),
     ]
   })
   const header = [...columns[language].csv, ...titles].map(quote)

@@ -161,5 +161,5 @@ test.each([
   ['a;=1+1', `"a;'=1+1"`],
 ])('the name %s stays text in the results', (name, cell) => {
   const student = { name, identity: 'web:x', progress: { results: {} } } as StudentRecord
-  expect(resultsCsv([student], 'en')).toContain(`\r\n${cell},"web:x",0,`)
+  expect(resultsCsv([student], [], 'en')).toContain(`\r\n${cell},"web:x",0,`)
 })

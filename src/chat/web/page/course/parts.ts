@@ -10,6 +10,7 @@ import { hrefOf } from '../route.ts'
 import type { ApiError, Lab, Member } from '../wire.ts'
 import { LessonPanel } from './lesson.ts'
 import { TeacherPanel } from './teacher.ts'
+import { teacherWords } from './teacher-texts.ts'
 import { courseWords } from './texts.ts'
 
 /** A channel that has a panel beside it. */
@@ -25,8 +26,8 @@ export interface Room {
 export function roomsOf({ channel, mayStudy, isTeacher }: Member, language: Language): Room[] {
   const words = courseWords[language]
   const rooms: Room[] = []
-  if (isTeacher)
-    rooms.push({ channel: 'class', title: words.class, tab: words.class, starters: ['class progress', 'help class'] })
+  const title = teacherWords[language].class
+  if (isTeacher) rooms.push({ channel: 'class', title, tab: title, starters: ['class progress', 'help class'] })
   if (mayStudy) rooms.push({ channel, title: words.myCourse, tab: words.lesson, starters: [words.startLine] })
   return rooms
 }

@@ -6,13 +6,13 @@ import { html } from '../html.ts'
 import { usePage } from '../page-context.ts'
 import { TablePart } from '../table-part.ts'
 import type { ApiError, Roster } from '../wire.ts'
-import { courseWords } from './texts.ts'
+import { teacherWords } from './teacher-texts.ts'
 
 const nodes = ['pve1', 'pve2', 'pve3']
 const everyMs = 2000
 
 export function TeacherPanel({ speaker, send }: { speaker: Speaker; send(line: string): void }): VNode | null {
-  const words = courseWords[usePage().language]
+  const words = teacherWords[usePage().language]
   const { roster, fault } = useRoster(speaker)
   if (fault) return html`<${ErrorPart} error=${fault} alert=${true} />`
   if (!roster) return null

@@ -11,15 +11,6 @@ const en = {
   startLine: 'learn start',
   reset: 'Reset my cluster',
   personalPin: (pin: string) => `Your personal PIN is ${pin}. Write it down: you need it to return another day.`,
-  class: 'Class',
-  places: (count: number, size: number) => `${count} of ${size} places taken`,
-  joinAt: 'Students join at',
-  nobody: 'Nobody has joined yet.',
-  forAll: 'In every practice cluster',
-  cut: (node: string) => `Cut power of ${node}`,
-  restore: (node: string) => `Power on ${node}`,
-  export: 'Export results (CSV)',
-  personalPins: 'Personal PINs',
 }
 
 const es: typeof en = {
@@ -35,15 +26,6 @@ const es: typeof en = {
   startLine: 'aprender empezar',
   reset: 'Restablecer mi clúster',
   personalPin: (pin) => `Tu PIN personal es ${pin}. Anótalo: lo necesitas para volver otro día.`,
-  class: 'Clase',
-  places: (count, size) => `${count} de ${size} cupos ocupados`,
-  joinAt: 'Los estudiantes entran en',
-  nobody: 'Nadie ha entrado todavía.',
-  forAll: 'En todos los clústeres de práctica',
-  cut: (node) => `Cortar energía de ${node}`,
-  restore: (node) => `Encender ${node}`,
-  export: 'Exportar resultados (CSV)',
-  personalPins: 'PIN personales',
 }
 
 export const courseWords = { en, es }
