@@ -1,0 +1,49 @@
+import type { Language } from '../../../core/language.ts'
+import { type DiskState, disk, node, verdict } from './shapes.ts'
+import { arrow, colors, type Drawing, heading, text } from './svg.ts'
+
+const texts = {
+  en: {
+    alt: 'Ceph keeps three copies of all data, one on each node. When a disk of pve2 is lost, Ceph rebuilds its copy on the other disk of pve2, from the copies that are left.',
+    healthy: 'Three copies, one on each node',
+    lost: 'A disk is lost: Ceph copies again',
+    rebuilt: 'after 10 min',
+    verdict: 'Three copies again',
+  },
+  es: {
+    alt: 'Ceph guarda tres copias de todos los datos, una en cada nodo. Si se pierde un disco de pve2, Ceph rehace su copia en el otro disco de pve2, a partir de las copias que quedan.',
+    healthy: 'Tres copias, una en cada nodo',
+    lost: 'Falla un disco: Ceph copia de nuevo',
+    rebuilt: 'a los 10 min',
+    verdict: 'Otra vez hay tres copias',
+  },
+}
+
+const healthyDisks: DiskState[] = ['filled', 'empty']
+
+export function layOutCeph(language: Language): Drawing {
+  const words = texts[language]
+  const shapes = [
+    heading(words.healthy, 24),
+    nodeRow(46, healthyDisks),
+
+    heading(words.lost, 182),
+    nodeRow(204, ['lost', 'filled']),
+    arrow('M302 298V308Q302 328 282 328H247Q227 328 227 309', colors.green),
+    text(words.rebuilt, { x: 216, y: 328 }, { weight: 'bold', color: colors.green, anchor: 'end' }),
+    verdict('good', words.verdict, 350),
+  ]
+  return { alt: words.alt, height: 398, shapes }
+}
+
+/** Three nodes with two disks each. "A" stands for one piece of data. */
+function nodeRow(y: number, disksOfPve2: DiskState[]): string {
+  const nodes = [healthyDisks, disksOfPve2, healthyDisks].map((states, index) => {
+    const x = 13 + index * 129
+    const disks = states.map((state, bay) =>
+      disk({ x: x + 9 + bay * 54, y: y + 39, width: 44, height: 54 }, state, 'A'),
+    )
+    return node(`pve${index + 1}`, { x, y, width: 116, height: 104 }) + disks.join('')
+  })
+  return nodes.join('')
+}

@@ -1,0 +1,90 @@
+import type { Language } from '../../../core/language.ts'
+import { box, centerX, circle, colors, type Drawing, heading, type Point, path, text } from './svg.ts'
+
+const texts = {
+  en: {
+    alt: 'Downtimes measured on one real cluster: 7 to 26 ms for a live migration, about a minute for an orderly shutdown, and 128 to 147 s for a power cut. After a cut, the watchdog resets the node at 60 s if it is still on, its lock expires at 120 s, and only then does HA start the VM on another node.',
+    heading: 'How long is the VM down?',
+    migration: 'Live migration',
+    shutdown: 'Orderly shutdown',
+    powerCut: 'Power cut',
+    watchdog: 'Watchdog: reset, if it is still on',
+    lock: 'The lock of the node expires',
+    start: 'HA starts the VM on another node',
+    source: 'Downtimes measured on one real cluster',
+  },
+  es: {
+    alt: 'Tiempos de caída medidos en un clúster real: de 7 a 26 ms en una migración en vivo, cerca de un minuto en un apagado ordenado y de 128 a 147 s en un corte de energía. Tras un corte, el watchdog reinicia el nodo a los 60 s si sigue encendido, su bloqueo vence a los 120 s y solo entonces HA inicia la VM en otro nodo.',
+    heading: '¿Cuánto dura la caída de la VM?',
+    migration: 'Migración en vivo',
+    shutdown: 'Apagado ordenado',
+    powerCut: 'Corte de energía',
+    watchdog: 'Watchdog: reinicio, si sigue activo',
+    lock: 'Vence el bloqueo del nodo',
+    start: 'HA inicia la VM en otro nodo',
+    source: 'Caídas medidas en un solo clúster real',
+  },
+}
+
+/** Measured on three nodes with Proxmox VE 9.2. A shutdown counts from the moment when the node is offline. */
+const downtimes = [
+  { cause: 'migration', label: '7–26 ms', seconds: 0.026, y: 58 },
+  { cause: 'shutdown', label: '≈ 1 min', seconds: 64, y: 120 },
+  { cause: 'powerCut', label: '128–147 s', seconds: 147, y: 182 },
+] as const
+
+/** The time-outs of the watchdog and of the lock are constants of Proxmox. */
+const powerCutSteps = [
+  { step: 'watchdog', seconds: 60, label: '60 s' },
+  { step: 'lock', seconds: 120, label: '120 s' },
+  { step: 'start', seconds: 147, label: '' },
+] as const
+
+const left = 14
+const right = 386
+const toX = (seconds: number): number => Math.round(left + seconds * 2.2)
+
+export function layOutFencing(language: Language): Drawing {
+  const words = texts[language]
+  const shapes = [heading(words.heading, 24)]
+
+  for (const { cause, label, seconds, y } of downtimes) {
+    shapes.push(
+      text(words[cause], { x: left, y }, { size: 17, anchor: 'start' }),
+      text(label, { x: right, y }, { size: 18, weight: 'bold', color: colors.red, anchor: 'end' }),
+      timeBar(seconds, y + 15),
+    )
+  }
+
+  for (const [index, { step, seconds, label }] of powerCutSteps.entries()) {
+    const legendY = 270 + index * 30
+    shapes.push(
+      stepNumber(index + 1, { x: toX(seconds), y: 210 }),
+      text(label, { x: toX(seconds), y: 238 }, { weight: 'bold' }),
+      stepNumber(index + 1, { x: left + 12, y: legendY }),
+      text(words[step], { x: left + 34, y: legendY }, { size: 17, anchor: 'start' }),
+    )
+  }
+
+  shapes.push(
+    path(`M${left} 353H${right}`, { stroke: colors.gray }, 1),
+    text(words.source, { x: centerX, y: 371 }, { color: colors.slate }),
+  )
+  return { alt: words.alt, height: 390, shapes }
+}
+
+/** Dark while the VM is down, and pale with the sign of a running VM from then on. */
+function timeBar(downSeconds: number, y: number): string {
+  const downWidth = Math.max(toX(downSeconds) - left, 2)
+  return (
+    box({ x: left, y, width: right - left, height: 26 }, { fill: colors.paleGreen, radius: 4 }) +
+    box({ x: left, y, width: downWidth, height: 26 }, { fill: colors.red, radius: 0 }) +
+    path(`M${left + downWidth + 22} ${y + 6}l12 7l-12 7z`, { fill: colors.green })
+  )
+}
+
+function stepNumber(number: number, center: Point): string {
+  return (
+    circle(center, 12, { fill: colors.white, stroke: colors.ink }) + text(String(number), center, { weight: 'bold' })
+  )
+}

@@ -1,0 +1,50 @@
+import type { Language } from '../../../core/language.ts'
+import { toDataUrl } from '../../charts/draw.ts'
+import { renderPng } from '../../charts/render.ts'
+import { layOutCeph } from './ceph.ts'
+import { layOutFencing } from './fencing.ts'
+import { layOutMigration } from './migration.ts'
+import { layOutNetwork } from './network.ts'
+import { layOutPriorities } from './priorities.ts'
+import { layOutStorage } from './storage.ts'
+import { type Drawing, toSvg } from './svg.ts'
+import { layOutVotes } from './votes.ts'
+
+export const pictureNames = ['migration', 'network', 'votes', 'storage', 'priorities', 'fencing', 'ceph'] as const
+export type PictureName = (typeof pictureNames)[number]
+
+interface LessonPicture {
+  alt: string
+  url: string
+}
+
+const layouts: Record<PictureName, (language: Language) => Drawing> = {
+  migration: layOutMigration,
+  network: layOutNetwork,
+  votes: layOutVotes,
+  storage: layOutStorage,
+  priorities: layOutPriorities,
+  fencing: layOutFencing,
+  ceph: layOutCeph,
+}
+
+const zoom = 1.5
+
+/** Promises are kept, so that a class that opens a lesson at once waits for the same drawing. */
+const pictures = new Map<string, Promise<LessonPicture>>()
+
+/** The picture of a lesson as `Message.image` takes it. It is drawn once for each language. */
+export function drawPicture(name: PictureName, language: Language): Promise<LessonPicture> {
+  const key = `${name}/${language}`
+  const kept = pictures.get(key)
+  if (kept) return kept
+
+  const picture = render(layouts[name](language))
+  pictures.set(key, picture)
+  picture.catch(() => pictures.delete(key))
+  return picture
+}
+
+async function render(drawing: Drawing): Promise<LessonPicture> {
+  return { alt: drawing.alt, url: toDataUrl(await renderPng(toSvg(drawing), zoom)) }
+}

@@ -1,0 +1,98 @@
+/** Text, boxes and lines as SVG. A picture is 400 units wide, and is shown as narrow as 300 pixels. */
+
+/** A picture in one language. */
+export interface Drawing {
+  /** What the picture teaches, for people who cannot see it. */
+  alt: string
+  height: number
+  /** Elements of SVG, from back to front. */
+  shapes: string[]
+}
+
+export interface Point {
+  x: number
+  y: number
+}
+
+/** `x` and `y` are the top left corner. */
+export interface Area extends Point {
+  width: number
+  height: number
+}
+
+export interface Paint {
+  fill?: string
+  stroke?: string
+  line?: 'solid' | 'dashed'
+  radius?: number
+}
+
+interface TextStyle {
+  size?: number
+  weight?: 'normal' | 'bold'
+  color?: string
+  anchor?: 'start' | 'middle' | 'end'
+}
+
+export const pictureWidth = 400
+export const centerX = pictureWidth / 2
+
+export const colors = {
+  white: '#ffffff',
+  ink: '#1f2937',
+  slate: '#475569',
+  gray: '#94a3b8',
+  paleGray: '#f1f5f9',
+  blue: '#1d5fd1',
+  paleBlue: '#dbeafe',
+  green: '#15753a',
+  paleGreen: '#dcfce7',
+  light: '#6ee7a0',
+  red: '#c0262d',
+  paleRed: '#fee9e7',
+  amber: '#9a4a08',
+  paleAmber: '#fdecc8',
+}
+
+/** The white ground keeps the picture legible in a dark chat. */
+export function toSvg({ height, shapes }: Drawing): string {
+  const ground = box({ x: 0, y: 0, width: pictureWidth, height }, { fill: colors.white, radius: 0 })
+  return `<svg xmlns="http://www.w3.org/2000/svg" width="${pictureWidth}" height="${height}">${ground}${shapes.join('')}</svg>`
+}
+
+export const centerOf = ({ x, y, width, height }: Area): Point => ({ x: x + width / 2, y: y + height / 2 })
+
+/** One line of the pictures' own words, which contain no markup. `y` is the middle of its capital letters. */
+export function text(words: string, { x, y }: Point, style: TextStyle = {}): string {
+  const { size = 16, weight = 'normal', color = colors.ink, anchor = 'middle' } = style
+  const baseline = Math.round(y + size * 0.36)
+  return `<text x="${x}" y="${baseline}" font-size="${size}" font-weight="${weight}" fill="${color}" text-anchor="${anchor}">${words}</text>`
+}
+
+export const heading = (words: string, y: number): string =>
+  text(words, { x: centerX, y }, { size: 18, weight: 'bold' })
+
+export function box({ x, y, width, height }: Area, paint: Paint): string {
+  return `<rect x="${x}" y="${y}" width="${width}" height="${height}" rx="${paint.radius ?? 8}" ${toAttributes(paint, 2)}/>`
+}
+
+export function circle({ x, y }: Point, radius: number, paint: Paint): string {
+  return `<circle cx="${x}" cy="${y}" r="${radius}" ${toAttributes(paint, 2)}/>`
+}
+
+/** @param route the `d` of an SVG path */
+export function path(route: string, paint: Paint, thickness = 2): string {
+  return `<path d="${route}" stroke-linecap="round" stroke-linejoin="round" ${toAttributes(paint, thickness)}/>`
+}
+
+/** The head reaches 10 units beyond the end of the route. */
+export function arrow(route: string, color: string): string {
+  const id = `head-${color.slice(1)}`
+  const head = `<marker id="${id}" orient="auto" overflow="visible"><path d="M-1 -2L2.5 0L-1 2Z" fill="${color}"/></marker>`
+  return `${head}<path d="${route}" marker-end="url(#${id})" ${toAttributes({ stroke: color }, 4)}/>`
+}
+
+function toAttributes({ fill = 'none', stroke = 'none', line = 'solid' }: Paint, thickness: number): string {
+  const dashes = line === 'dashed' ? `${thickness * 2} ${thickness * 2.5}` : 'none'
+  return `fill="${fill}" stroke="${stroke}" stroke-width="${thickness}" stroke-dasharray="${dashes}"`
+}
