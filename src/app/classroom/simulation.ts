@@ -3,14 +3,28 @@ import { sideBySide } from '../../simulator/side-by-side.ts'
 import { type RunningSim, startSim } from '../../simulator/sim.ts'
 import { runStep } from './run-step.ts'
 
-/** Starts a simulated cluster on free ports, in the state with which a lesson begins. */
+/** A step of a starting state could not be carried out. The message is that of `cause`, such as the refusal of Proxmox. */
+export class StepFailed extends Error {
+  /** The place of the step in `steps`, from 0. */
+  readonly stepIndex: number
+
+  constructor(stepIndex: number, cause: unknown) {
+    super(cause instanceof Error ? cause.message : String(cause), { cause })
+    this.stepIndex = stepIndex
+  }
+}
+
+/** Starts a simulated cluster on free ports, in the state with which a lesson begins. @throws StepFailed */
 export async function startSimulation({ scenario, steps }: StartingState): Promise<RunningSim> {
   const sim = await startSim({ ...(await sideBySide()), scenario })
-  try {
-    for (const step of steps) await runStep(sim.cluster, step)
-    return sim
-  } catch (error) {
-    await sim.close()
-    throw error
+
+  for (const [stepIndex, step] of steps.entries()) {
+    try {
+      await runStep(sim.cluster, step)
+    } catch (error) {
+      await sim.close()
+      throw new StepFailed(stepIndex, error)
+    }
   }
+  return sim
 }
