@@ -48,6 +48,10 @@ const en = {
     says: 'Your saved cluster could not be read',
     hint: 'It is back at the start of the lesson. Your progress is kept.',
   },
+  'lesson-unprepared': {
+    says: 'The cluster for this lesson could not be prepared',
+    hint: 'You have a plain cluster instead, so the task may not fit it. Ask your teacher to look at the file of the lesson and at the log.',
+  },
   'password-given': {
     says: 'Filled in for you: {label}',
     hint: 'With a real cluster you would enter it outside the chat. Never type a password here.',
@@ -106,6 +110,10 @@ const texts: Bilingual<typeof en> = {
     'cluster-lost': {
       says: 'No se pudo leer tu clúster guardado',
       hint: 'Volvió al inicio de la lección. Tu progreso se conserva.',
+    },
+    'lesson-unprepared': {
+      says: 'No se pudo preparar el clúster de esta lección',
+      hint: 'En su lugar tienes un clúster básico, así que la tarea puede no coincidir con él. Pide a tu docente que revise el archivo de la lección y el log.',
     },
     'password-given': {
       says: 'Quorum escribió por ti: {label}',
