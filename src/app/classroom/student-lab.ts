@@ -5,7 +5,7 @@ import type { Language } from '../../core/language.ts'
 import type { Order } from '../../core/orders/order.ts'
 import type { Preferences } from '../../core/services.ts'
 import { addActiveTime, addGivenLine } from '../../features/course/classroom/effort.ts'
-import { notice } from '../../features/course/classroom/notices.ts'
+import { type NoticeCode, notice } from '../../features/course/classroom/notices.ts'
 import { OfferedLines } from '../../features/course/classroom/offered-lines.ts'
 import { practiceCluster, type Student } from '../../features/course/classroom/student.ts'
 import {
@@ -21,7 +21,7 @@ import type { RunningSim } from '../../simulator/sim.ts'
 import { readHistory, recordHistory } from './cluster-history.ts'
 import { deleteInstallation, type Host, type Installation, startInstallation } from './installation.ts'
 import { changeHardware, switchesOf } from './run-step.ts'
-import { startSimulation } from './simulation.ts'
+import { StepFailed, startSimulation } from './simulation.ts'
 
 const maxKeptChanges = 100
 
@@ -187,12 +187,12 @@ export class StudentLab {
   }
 
   async #loadCluster(): Promise<RunningSim> {
-    const { clusterId, startingState, identity } = this.#record
+    const { clusterId } = this.#record
     try {
       return await restoreCluster(await this.#files.readCluster(clusterId))
     } catch (error) {
       const { code, syscall, message } = error as NodeJS.ErrnoException
-      if (code === 'ENOENT') return startSimulation(startingState)
+      if (code === 'ENOENT') return this.#buildCluster()
 
       // A machine that is out of ports or open files says nothing about the saved cluster.
       if (syscall) throw error
@@ -200,13 +200,32 @@ export class StudentLab {
     }
 
     // The saved cluster is damaged, so the student is told and gets a new one.
-    const language = this.#language
-    const message = notice('cluster-lost', language)
-    await this.#outbox.put({ key: `lost-${clusterId}`, target: identity, language, message, order: CardStage.final })
-
+    await this.#notify('cluster-lost', `lost-${clusterId}`)
     await this.#update({ clusterId: newClusterId() })
     await deleteInstallation(this.#host, clusterId)
-    return startSimulation(startingState)
+    return this.#buildCluster()
+  }
+
+  /** A lesson that cannot be prepared must not lock the student out, who needs a cluster even to leave that lesson. */
+  async #buildCluster(): Promise<RunningSim> {
+    const { clusterId, startingState, progress } = this.#record
+    try {
+      return await startSimulation(startingState)
+    } catch (error) {
+      if (!(error instanceof StepFailed)) throw error
+
+      const failure = { lesson: progress.lessonId, step: startingState.steps[error.stepIndex], error: error.message }
+      this.#host.runtime.log.error(failure, 'the cluster of a lesson cannot be prepared')
+    }
+
+    await this.#notify('lesson-unprepared', `unprepared-${clusterId}`)
+    return startSimulation({ scenario: 'cluster', steps: [] })
+  }
+
+  async #notify(code: NoticeCode, key: string): Promise<void> {
+    const language = this.#language
+    const message = notice(code, language)
+    await this.#outbox.put({ key, target: this.#record.identity, language, message, order: CardStage.final })
   }
 
   async #startInstallation(): Promise<void> {

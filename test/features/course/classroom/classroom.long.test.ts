@@ -123,6 +123,18 @@ test('a file of the replaced cluster that cannot be deleted does not keep the ne
   expect(text(await ana.say('vm show 9000'))).toContain('debian-12-template')
 })
 
+test('a student whose lesson cannot be prepared is told so and gets a plain cluster', async () => {
+  const refusedStep = { kind: 'call', method: 'POST', path: '/nodes/pve1/qemu/4711/status/start', params: {} } as const
+  const steps = [{ kind: 'cut-power', node: 'pve3' } as const, refusedStep]
+  const seat = course.bot().registry!.seatOf('web:ana')!
+
+  await seat.use((lab) => lab.student.cluster.reset({ scenario: 'empty', steps }))
+
+  await ana.card(({ message }) => message.title === 'No se pudo preparar el clúster de esta lección')
+  expect(await powerOf(ana)).toEqual(['on', 'on', 'on'])
+  expect(text(await ana.say('vm show 9000'))).toContain('debian-12-template')
+})
+
 test('progress, clusters and a running job survive a restart; a damaged cluster begins its lesson again', async () => {
   await luis.say('learn hint')
   const { cluster } = await luis.sim()
