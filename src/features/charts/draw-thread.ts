@@ -6,13 +6,10 @@ import { layOutUsageChart, type UsageChart } from '../../cluster/guests/usage-ch
 import { layOutPlatformChart, type PlatformChart } from '../course/platform-chart.ts'
 import { layOutDrillChart } from '../drills/picture/options.ts'
 import type { Picture } from '../drills/report/report-picture.ts'
-import { renderPng } from './render.ts'
+import { renderSvg } from './render.ts'
 
 /** The data of a chart. Its options are made in the thread, because they contain functions. */
 export type Chart = Picture | UsageChart | PlatformChart
-
-/** Twice the size, for the screens of phones. */
-const zoom = 2
 
 const require = createRequire(import.meta.url)
 
@@ -32,5 +29,6 @@ parentPort?.on('message', async (data: Chart) => {
   const svg = chart.renderToSVGString()
   chart.dispose()
 
-  parentPort?.postMessage(await renderPng(svg, zoom))
+  const image = await renderSvg(svg)
+  parentPort?.postMessage(image.asPng())
 })

@@ -1,12 +1,16 @@
 import { createRequire } from 'node:module'
+import type { RenderedImage } from '@resvg/resvg-js'
+
+/** Twice the size, for the screens of phones. */
+const zoom = 2
 
 const require = createRequire(import.meta.url)
 
 /** With its own font, the same data gives the same picture on every machine. */
 const fontFaces = ['DejaVuSans.ttf', 'DejaVuSans-Bold.ttf']
 
-/** Turns an SVG into a PNG that is `zoom` times its size. The process goes on meanwhile. */
-export async function renderPng(svg: string, zoom: number): Promise<Buffer> {
+/** Turns an SVG into pixels. The process goes on meanwhile. */
+export async function renderSvg(svg: string): Promise<RenderedImage> {
   // Most processes never draw, so they do not load the native library.
   const { renderAsync } = await import('@resvg/resvg-js')
   const font = {
@@ -15,6 +19,5 @@ export async function renderPng(svg: string, zoom: number): Promise<Buffer> {
     defaultFontFamily: 'DejaVu Sans',
   }
 
-  const image = await renderAsync(svg, { fitTo: { mode: 'zoom', value: zoom }, font })
-  return image.asPng()
+  return renderAsync(svg, { fitTo: { mode: 'zoom', value: zoom }, font })
 }

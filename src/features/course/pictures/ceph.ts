@@ -6,14 +6,14 @@ const texts = {
   en: {
     alt: 'Ceph keeps three copies of all data, one on each node. When a disk of pve2 is lost, Ceph rebuilds its copy on the other disk of pve2, from the copies that are left.',
     healthy: 'Three copies, one on each node',
-    lost: 'A disk is lost: Ceph copies again',
+    lost: 'A disk fails: the copy is rebuilt',
     rebuilt: 'after 10 min',
     verdict: 'Three copies again',
   },
   es: {
     alt: 'Ceph guarda tres copias de todos los datos, una en cada nodo. Si se pierde un disco de pve2, Ceph rehace su copia en el otro disco de pve2, a partir de las copias que quedan.',
     healthy: 'Tres copias, una en cada nodo',
-    lost: 'Falla un disco: Ceph copia de nuevo',
+    lost: 'Falla un disco: se rehace la copia',
     rebuilt: 'a los 10 min',
     verdict: 'Otra vez hay tres copias',
   },
@@ -29,8 +29,8 @@ export function layOutCeph(language: Language): Drawing {
 
     heading(words.lost, 182),
     nodeRow(204, ['lost', 'filled']),
-    arrow('M302 298V308Q302 328 282 328H247Q227 328 227 309', colors.green),
-    text(words.rebuilt, { x: 216, y: 328 }, { weight: 'bold', color: colors.green, anchor: 'end' }),
+    arrow('M302 309V320Q302 334 288 334H241Q227 334 227 321V320', colors.green),
+    text(words.rebuilt, { x: 212, y: 329 }, { weight: 'bold', color: colors.green, anchor: 'end' }),
     verdict('good', words.verdict, 350),
   ]
   return { alt: words.alt, height: 398, shapes }

@@ -3,38 +3,45 @@ import { box, centerX, circle, colors, type Drawing, heading, type Point, path, 
 
 const texts = {
   en: {
-    alt: 'Downtimes measured on one real cluster: 7 to 26 ms for a live migration, about a minute for an orderly shutdown, and 128 to 147 s for a power cut. After a cut, the watchdog resets the node at 60 s if it is still on, its lock expires at 120 s, and only then does HA start the VM on another node.',
+    alt: 'Downtimes measured on one real cluster: 7 to 26 ms for a live migration, about a minute for an orderly shutdown, and 128 to 147 s for a node that was cut off from the network. After a power or network cut, the watchdog resets the node at 60 s if it is still on, its lock expires at 120 s, and only then does HA start the VM on another node.',
     heading: 'How long is the VM down?',
     migration: 'Live migration',
     shutdown: 'Orderly shutdown',
-    powerCut: 'Power cut',
-    watchdog: 'Watchdog: reset, if it is still on',
-    lock: 'The lock of the node expires',
+    cut: 'Power or network cut',
+    watchdog: 'Watchdog resets an isolated node',
+    lock: 'The node’s lock expires',
     start: 'HA starts the VM on another node',
+    down: 'down',
+    running: 'running',
     source: 'Downtimes measured on one real cluster',
   },
   es: {
-    alt: 'Tiempos de caída medidos en un clúster real: de 7 a 26 ms en una migración en vivo, cerca de un minuto en un apagado ordenado y de 128 a 147 s en un corte de energía. Tras un corte, el watchdog reinicia el nodo a los 60 s si sigue encendido, su bloqueo vence a los 120 s y solo entonces HA inicia la VM en otro nodo.',
+    alt: 'Tiempos de caída medidos en un clúster real: de 7 a 26 ms en una migración en vivo, cerca de un minuto en un apagado ordenado y de 128 a 147 s con un nodo aislado de la red. Tras un corte de energía o de red, el watchdog reinicia el nodo a los 60 s si sigue encendido, su bloqueo vence a los 120 s y solo entonces HA inicia la VM en otro nodo.',
     heading: '¿Cuánto dura la caída de la VM?',
     migration: 'Migración en vivo',
     shutdown: 'Apagado ordenado',
-    powerCut: 'Corte de energía',
-    watchdog: 'Watchdog: reinicio, si sigue activo',
+    cut: 'Corte de energía o de red',
+    watchdog: 'Watchdog: reinicia el nodo aislado',
     lock: 'Vence el bloqueo del nodo',
     start: 'HA inicia la VM en otro nodo',
-    source: 'Caídas medidas en un solo clúster real',
+    down: 'caída',
+    running: 'funciona',
+    source: 'Caídas medidas en un clúster real',
   },
 }
 
-/** Measured on three nodes with Proxmox VE 9.2. A shutdown counts from the moment when the node is offline. */
+/**
+ * Measured on three nodes with Proxmox VE 9.2. The shutdown counts from when the node was offline. The cut was one of
+ * the network, which the other nodes cannot tell from a power cut: HA said `starting` at 128 s and `started` at 147 s.
+ */
 const downtimes = [
   { cause: 'migration', label: '7–26 ms', seconds: 0.026, y: 58 },
   { cause: 'shutdown', label: '≈ 1 min', seconds: 64, y: 120 },
-  { cause: 'powerCut', label: '128–147 s', seconds: 147, y: 182 },
+  { cause: 'cut', label: '128–147 s', seconds: 147, y: 182 },
 ] as const
 
 /** The time-outs of the watchdog and of the lock are constants of Proxmox. */
-const powerCutSteps = [
+const cutSteps = [
   { step: 'watchdog', seconds: 60, label: '60 s' },
   { step: 'lock', seconds: 120, label: '120 s' },
   { step: 'start', seconds: 147, label: '' },
@@ -56,7 +63,13 @@ export function layOutFencing(language: Language): Drawing {
     )
   }
 
-  for (const [index, { step, seconds, label }] of powerCutSteps.entries()) {
+  const shutdownBarY = downtimes[1].y + 28
+  shapes.push(
+    text(words.down, { x: toX(32), y: shutdownBarY }, { weight: 'bold', color: colors.white }),
+    text(words.running, { x: toX(84), y: shutdownBarY }, { weight: 'bold', color: colors.green, anchor: 'start' }),
+  )
+
+  for (const [index, { step, seconds, label }] of cutSteps.entries()) {
     const legendY = 270 + index * 30
     shapes.push(
       stepNumber(index + 1, { x: toX(seconds), y: 210 }),

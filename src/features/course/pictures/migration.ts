@@ -34,7 +34,7 @@ export function layOutMigration(language: Language): Drawing {
     vm('web1', { x: 323, y: 114 }, 'running'),
     text(words.after, { x: 323, y: 151 }, { color: colors.slate }),
 
-    arrow('M126 114H265', colors.blue),
+    arrow('M148 114H243', colors.blue),
     text(words.migration, { x: centerX, y: 94 }, { weight: 'bold', color: colors.blue }),
     verdict('good', words.verdict, 186),
   ]

@@ -1,13 +1,14 @@
 import type { Language } from '../../../core/language.ts'
 import { toDataUrl } from '../../charts/draw.ts'
-import { renderPng } from '../../charts/render.ts'
+import { encodeWithPalette } from '../../charts/palette-png.ts'
+import { renderSvg } from '../../charts/render.ts'
 import { layOutCeph } from './ceph.ts'
 import { layOutFencing } from './fencing.ts'
 import { layOutMigration } from './migration.ts'
 import { layOutNetwork } from './network.ts'
 import { layOutPriorities } from './priorities.ts'
 import { layOutStorage } from './storage.ts'
-import { type Drawing, toSvg } from './svg.ts'
+import { colors, type Drawing, toSvg } from './svg.ts'
 import { layOutVotes } from './votes.ts'
 
 export const pictureNames = ['migration', 'network', 'votes', 'storage', 'priorities', 'fencing', 'ceph'] as const
@@ -28,8 +29,6 @@ const layouts: Record<PictureName, (language: Language) => Drawing> = {
   ceph: layOutCeph,
 }
 
-const zoom = 1.5
-
 /** Promises are kept, so that a class that opens a lesson at once waits for the same drawing. */
 const pictures = new Map<string, Promise<LessonPicture>>()
 
@@ -46,5 +45,7 @@ export function drawPicture(name: PictureName, language: Language): Promise<Less
 }
 
 async function render(drawing: Drawing): Promise<LessonPicture> {
-  return { alt: drawing.alt, url: toDataUrl(await renderPng(toSvg(drawing), zoom)) }
+  const image = await renderSvg(toSvg(drawing))
+  const png = await encodeWithPalette(image, Object.values(colors))
+  return { alt: drawing.alt, url: toDataUrl(png) }
 }

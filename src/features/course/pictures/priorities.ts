@@ -5,15 +5,15 @@ import { arrow, box, colors, type Drawing, heading, text } from './svg.ts'
 const texts = {
   en: {
     alt: 'pve1 has priority 3, pve2 has 2 and pve3 has 1. When pve1 fails, HA starts web1 on pve2, which has the highest priority that is left.',
-    heading: 'If pve1 fails',
+    heading: 'Where does web1 go if pve1 fails?',
     priority: 'priority',
-    verdict: 'The highest that is left wins',
+    verdict: 'To the highest priority left',
   },
   es: {
     alt: 'pve1 tiene prioridad 3, pve2 tiene 2 y pve3 tiene 1. Si pve1 falla, HA inicia web1 en pve2, que tiene la prioridad más alta de las que quedan.',
-    heading: 'Si falla pve1',
+    heading: '¿Adónde va web1 si falla pve1?',
     priority: 'prioridad',
-    verdict: 'Gana la más alta que queda',
+    verdict: 'A la mayor prioridad que queda',
   },
 }
 
@@ -23,7 +23,7 @@ const nodes: { name: string; priority: number; state: NodeState; x: number }[] =
   { name: 'pve3', priority: 1, state: 'online', x: 271 },
 ]
 
-const floorY = 302
+const floorY = 304
 const stepHeight = 50
 
 /** The nodes stand on steps that are as high as their priorities. */
@@ -32,7 +32,7 @@ export function layOutPriorities(language: Language): Drawing {
   const shapes = [heading(words.heading, 24)]
 
   for (const { name, priority, state, x } of nodes) {
-    const height = priority * stepHeight + 10
+    const height = priority * stepHeight + 12
     const y = floorY - height
     shapes.push(
       box({ x: x - 1, y, width: 118, height }, { fill: colors.paleAmber }),

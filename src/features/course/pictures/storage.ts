@@ -27,7 +27,7 @@ export function layOutStorage(language: Language): Drawing {
     disk({ x: 31, y: 85, width: 72, height: 54 }, 'filled', 'web1'),
     node('pve2', { x: 279, y: 46, width: 108, height: 104 }),
     vm('web1', { x: 333, y: 112 }, 'absent'),
-    path('M284 112H108', { stroke: colors.red, line: 'dashed' }, 3),
+    path('M272 112H128', { stroke: colors.red, line: 'dashed' }, 3),
     badge('bad', { x: centerX, y: 112 }),
     verdict('bad', words.outOfReach, 160),
   ]
