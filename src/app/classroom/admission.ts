@@ -1,6 +1,7 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Admission, Applicant } from '../../chat/web/join.ts'
 import type { Registry } from './registry.ts'
+import { areNamesAlike, findByName } from './student-names.ts'
 
 /** How people get into `quorum class`. */
 export interface ClassKeys {
@@ -24,15 +25,14 @@ export async function admit(applicant: Applicant, keys: ClassKeys, registry: Reg
     .normalize()
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim()
-  // Names are compared without case and accents, so that two students cannot have names that look alike.
-  const returning = registry
-    .students()
-    .find((other) => other.name.localeCompare(name, 'en', { sensitivity: 'base' }) === 0)
+  const students = registry.students()
+  const returning = findByName(students, name)
   if (returning?.personalPin === pin) return { identity: returning.identity }
 
+  // A wrong name and a wrong PIN get the same refusal, so that it reveals neither who is in the class nor whose PIN this is.
   if (pin !== keys.pin) return { refused: 'wrong-pin' }
   if (name === '' || name.length > maxNameLength) return { refused: 'bad-name', limit: maxNameLength }
-  if (returning) return { refused: 'name-taken' }
+  if (students.some((other) => areNamesAlike(other.name, name))) return { refused: 'name-taken' }
 
   const identity = `web:student-${randomBytes(6).toString('hex')}`
   const personalPin = String(randomInt(10_000_000, 100_000_000))

@@ -24,10 +24,11 @@ const en = {
   teach: 'Open the class as its teacher',
   otherLanguage: '<a href="?language=es" lang="es">Español</a>',
   refusals: {
-    'wrong-pin': 'This PIN is wrong. Ask your teacher for it.',
+    'wrong-pin':
+      'This is neither the PIN of the class nor the personal PIN of a student with this name. Check the PIN, and write the name with which you joined. Your teacher has both.',
     'bad-name': 'Write a name of 1 to {limit} characters.',
     'name-taken':
-      'This name is in the class already. If it is you, enter your personal PIN: your teacher has it too. Otherwise add your last name.',
+      'This name is in the class already. If it is you, enter your personal PIN: your teacher has it too. Otherwise add another of your names.',
     'class-full': 'The class is full: it has room for {limit} students. Ask your teacher to free a place.',
     'too-many-tries': 'Too many wrong PINs. Wait a minute, then try again.',
     starting: 'The class is starting. Try again in ten seconds.',
@@ -45,10 +46,11 @@ const texts: Bilingual<typeof en> = {
     teach: 'Abrir la clase como docente',
     otherLanguage: '<a href="?language=en" lang="en">English</a>',
     refusals: {
-      'wrong-pin': 'Este PIN es incorrecto. Pídeselo a tu docente.',
+      'wrong-pin':
+        'Este no es el PIN de la clase ni el PIN personal de un estudiante con este nombre. Revisa el PIN y escribe el nombre con el que entraste. Tu docente tiene ambos.',
       'bad-name': 'Escribe un nombre de 1 a {limit} caracteres.',
       'name-taken':
-        'Este nombre ya está en la clase. Si eres tú, escribe tu PIN personal: tu docente también lo tiene. Si no, agrega tu apellido.',
+        'Este nombre ya está en la clase. Si eres tú, escribe tu PIN personal: tu docente también lo tiene. Si no, agrega otro nombre o apellido.',
       'class-full': 'La clase está llena: tiene cupo para {limit} estudiantes. Pide a tu docente que libere un cupo.',
       'too-many-tries': 'Demasiados PIN incorrectos. Espera un minuto e inténtalo otra vez.',
       starting: 'La clase está iniciando. Inténtalo otra vez en diez segundos.',
