@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { loadConfig, readEnvironment } from '../config.ts'
+import { fill, type Language } from '../core/language.ts'
 import { startPrivateRedis } from '../engine/store/private-redis.ts'
 import { nextUpdates } from '../simulator/model/packages.ts'
 import { type RunningSim, type SimOptions, startSim } from '../simulator/sim.ts'
@@ -16,7 +17,44 @@ interface LabOptions {
   simulator: SimOptions
   /** Restarts the bot and the worker after each build. */
   isWatching: boolean
+  /** The language of what is printed. */
+  language: Language
   print: (line: string) => void
+}
+
+const texts = {
+  en: {
+    welcome: `Quorum lab is ready: a SIMULATED Proxmox VE {version} cluster.
+  Open     {chatUrl}
+  Type     /pve {firstLine}
+  Nodes    {endpoints}
+  Root     {password}  (root's password on the simulated nodes)
+  Control  {control}
+  Log      {logFile}
+  Stop     Ctrl-C`,
+    newBuild: 'New build: restarting the bot and the worker.',
+    firstLines: {
+      blueprint: 'blueprint plan azuay',
+      vm: 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G',
+      cluster: 'cluster create office',
+    },
+  },
+  es: {
+    welcome: `El laboratorio de Quorum está listo: un clúster SIMULADO de Proxmox VE {version}.
+  Abre      {chatUrl}
+  Escribe   /pve {firstLine}
+  Nodos     {endpoints}
+  Root      {password}  (la contraseña de root en los nodos simulados)
+  Control   {control}
+  Registro  {logFile}
+  Detener   Ctrl-C`,
+    newBuild: 'Nueva compilación: se reinician el bot y el worker.',
+    firstLines: {
+      blueprint: 'plano planificar azuay',
+      vm: 'vm crear nombre:web1 iso:debian-12.iso núcleos:2 memoria:4G disco:32G',
+      cluster: 'cluster crear oficina',
+    },
+  },
 }
 
 const upsRule = { runtimeLeftMs: 600_000, countdownMs: 30_000, forceAfterMs: 60_000, stableForMs: 20_000 }
@@ -80,7 +118,7 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
   printWelcome(options, sim, chatUrl, logFile)
 
   const restartChildren = (): void => {
-    options.print('New build: restarting the bot and the worker.')
+    options.print(texts[options.language].newBuild)
     for (const child of [bot, worker]) child.restart()
   }
   const stopWatching = options.isWatching ? onBuild(restartChildren) : undefined
@@ -106,20 +144,23 @@ async function findFreePort(): Promise<number> {
 
 const isClustered = ({ cluster }: RunningSim): boolean => cluster.nodes.some(({ config }) => config.corosync)
 
-function suggestFirstLine(sim: RunningSim, { scenario }: SimOptions): string {
+function suggestFirstLine(sim: RunningSim, { simulator, language }: LabOptions): string {
+  const { firstLines } = texts[language]
+
   // The blueprint creates the cluster itself, and refuses one with another name.
-  if (scenario === 'azuay') return 'blueprint plan azuay'
-  return isClustered(sim) ? 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G' : 'cluster create office'
+  if (simulator.scenario === 'azuay') return firstLines.blueprint
+  return isClustered(sim) ? firstLines.vm : firstLines.cluster
 }
 
 function printWelcome(options: LabOptions, sim: RunningSim, chatUrl: string | undefined, logFile: string): void {
-  const { print } = options
-  print(`Quorum lab is ready: a SIMULATED Proxmox VE ${sim.cluster.pve.full} cluster.`)
-  print(`  Open     ${chatUrl}`)
-  print(`  Type     /pve ${suggestFirstLine(sim, options.simulator)}`)
-  print(`  Nodes    ${sim.endpoints.join('  ')}`)
-  print(`  Root     ${sim.root.password}  (root's password on the simulated nodes)`)
-  print(`  Control  ${sim.control}`)
-  print(`  Log      ${logFile}`)
-  print('  Stop     Ctrl-C')
+  const welcome = fill(texts[options.language].welcome, {
+    version: sim.cluster.pve.full,
+    chatUrl,
+    firstLine: suggestFirstLine(sim, options),
+    endpoints: sim.endpoints.join('  '),
+    password: sim.root.password,
+    control: sim.control,
+    logFile,
+  })
+  for (const line of welcome.split('\n')) options.print(line)
 }

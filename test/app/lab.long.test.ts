@@ -18,7 +18,7 @@ const complaints: string[] = []
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'quorum-lab-'))
   const { REDIS_URL: _redis, QUORUM_CONFIG: _config, ...env } = process.env
-  lab = spawn(process.execPath, ['dist/src/cli.js', 'lab', '--port', '0', '--speed', '5'], {
+  lab = spawn(process.execPath, ['dist/src/cli.js', 'lab', '--port', '0', '--speed', '5', '--language', 'en'], {
     env: { ...env, QUORUM_DATA: folder },
     stdio: ['ignore', 'pipe', 'inherit'],
   })

@@ -1,13 +1,16 @@
 import type { Command } from 'commander'
+import type { Language } from '../../core/language.ts'
 import type { SimOptions } from '../../simulator/sim.ts'
 import { runUntilSignal } from './run-until-signal.ts'
 import { addSimulatorOptions } from './simulator-options.ts'
+import { languageOption } from './terminal-language.ts'
 
 export function configure(command: Command): void {
   addSimulatorOptions(command)
     .option('--watch', 'restart the bot and the worker after each build; npm run lab also builds at each change')
-    .action(async ({ watch = false, ...simulator }: SimOptions & { watch?: boolean }) => {
+    .addOption(languageOption())
+    .action(async ({ watch = false, language, ...simulator }: SimOptions & { watch?: boolean; language: Language }) => {
       const { runLab } = await import('../lab.ts')
-      runUntilSignal(await runLab({ simulator, isWatching: watch, print: (line) => console.log(line) }))
+      runUntilSignal(await runLab({ simulator, isWatching: watch, language, print: (line) => console.log(line) }))
     })
 }

@@ -7,11 +7,13 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { ListedMessage } from '../../../src/core/message.ts'
 import { until } from '../../until.ts'
 
-test('incidents of the lab are in the language of the person who uses it', { timeout: 120_000 }, async () => {
+test('the welcome and the incidents of the lab are in the language of the person who uses it', {
+  timeout: 120_000,
+}, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'quorum-lab-'))
   const { REDIS_URL: _redis, QUORUM_CONFIG: _config, ...env } = process.env
   const lab = spawn(process.execPath, ['dist/src/cli.js', 'lab', '--port', '0', '--speed', '10'], {
-    env: { ...env, QUORUM_DATA: folder },
+    env: { ...env, QUORUM_DATA: folder, LC_ALL: 'es_EC.UTF-8' },
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   const exited = once(lab, 'exit')
@@ -25,6 +27,10 @@ test('incidents of the lab are in the language of the person who uses it', { tim
     printed += chunk
   })
   const url = await until(() => /\s(http:\S+)\n/.exec(printed)?.[1], 'the lab to be ready')
+  await until(() => printed.includes('Detener'), 'the end of the welcome')
+  expect(printed).toContain('El laboratorio de Quorum está listo')
+  const firstLine = /Escribe +(.*)/.exec(printed)![1]!
+
   const post = (path: string, body: object) =>
     fetch(`${url}/api/${path}`, {
       method: 'POST',
@@ -44,8 +50,8 @@ test('incidents of the lab are in the language of the person who uses it', { tim
   expect((await card(/^Hola/)).text).toContain('/pve aprender empezar')
   await say('apagar pve3')
   expect((await card(/^¿Apagar .*pve3/)).error?.commands).toEqual(['nodo apagar pve3'])
-  await say('vm create web1 node:pve1')
-  await card(/created/)
+  await say(firstLine)
+  await card(/web1.* creada/)
   await post('lab/nodes/pve3', { power: 'off' })
   await card(/^Nodo pve3 fuera de línea/)
 
