@@ -1,17 +1,24 @@
 /** Carries out what lessons and students do to a simulated cluster and its hardware. */
-import type { ApiCall, HardwareChange, StartingStep } from '../../features/course/classroom/starting-state.ts'
+import type {
+  ApiCall,
+  BulkyBackup,
+  HardwareChange,
+  StartingStep,
+} from '../../features/course/classroom/starting-state.ts'
 import type { NodeSwitches } from '../../features/course/classroom/student.ts'
 import { allRoutes } from '../../simulator/api.ts'
 import { pullDisk, reinsertDisk } from '../../simulator/ceph/controls.ts'
 import { addCeph } from '../../simulator/ceph/scenario.ts'
 import { dispatch } from '../../simulator/dispatch.ts'
+import { freeOn } from '../../simulator/endpoints/storage/storage-volumes.ts'
 import { crashGuest, freezeVm } from '../../simulator/faults/guest-faults.ts'
 import { fillStorage } from '../../simulator/faults/storage-faults.ts'
+import { findBacking } from '../../simulator/model/storages.ts'
 import { nodeByName, type SimCluster, type SimNode } from '../../simulator/model.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../simulator/power.ts'
 import { settle } from '../../simulator/saved-cluster.ts'
 import { loadSchema } from '../../simulator/schema/load.ts'
-import { hasFailed } from '../../simulator/tasks.ts'
+import { hasFailed, logTime } from '../../simulator/tasks.ts'
 
 export async function runStep(cluster: SimCluster, step: StartingStep): Promise<void> {
   switch (step.kind) {
@@ -30,6 +37,8 @@ export async function runStep(cluster: SimCluster, step: StartingStep): Promise<
       return freezeVm(cluster, step.vmid)
     case 'fill-storage':
       return fillStorage(cluster, requireNode(cluster, step.node), step.storage)
+    case 'fill-with-backup':
+      return fillWithBackup(cluster, step)
     default:
       return changeHardware(cluster, step)
   }
@@ -37,6 +46,18 @@ export async function runStep(cluster: SimCluster, step: StartingStep): Promise<
 
 function bootFromUsb({ hardware }: SimNode): void {
   hardware.disks[0] = { ...hardware.disks[0]!, type: 'usb', model: 'USB Flash Drive', wearout: 'N/A' }
+}
+
+function fillWithBackup(cluster: SimCluster, { node: nodeName, storage, vmid, notes }: BulkyBackup): void {
+  const node = requireNode(cluster, nodeName)
+  const entry = node.config.storages.get(storage)
+  const backing = entry && findBacking(cluster, node, entry)
+  if (!backing) throw new Error(`${nodeName} reaches no storage ${storage}`)
+
+  const ctime = Math.floor(cluster.clock.now())
+  const time = logTime(node, ctime).replace(/[-:]/g, '_').replace(' ', '-')
+  const name = `backup/vzdump-qemu-${vmid}-${time}.vma`
+  backing.volumes.push({ name, content: 'backup', format: 'vma', size: freeOn(backing), vmid, notes, ctime })
 }
 
 async function callAsRoot(cluster: SimCluster, { method, path, params }: ApiCall): Promise<void> {

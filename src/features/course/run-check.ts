@@ -29,7 +29,7 @@ export async function runCheck(
 }
 
 /** Proxmox's list of resources is up to ten seconds old, and students check right after a change. So the nodes are asked. */
-async function readFacts(
+export async function readFacts(
   student: Student,
   services: LessonFacts['services'],
   signal: AbortSignal,

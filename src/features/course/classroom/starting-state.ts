@@ -21,6 +21,7 @@ export type StartingStep =
   | { kind: 'add-ceph' }
   | { kind: 'crash-guest' | 'freeze-guest'; vmid: number }
   | { kind: 'fill-storage'; node: string; storage: string }
+  | BulkyBackup
 
 /** A call as root@pam, on the node that the path names or else on pve1. The next step waits for the end of its task. */
 export interface ApiCall {
@@ -28,4 +29,13 @@ export interface ApiCall {
   method: 'POST' | 'PUT' | 'DELETE'
   path: string
   params: Readonly<Record<string, string | number>>
+}
+
+/** The backup of a VM that no longer exists, which takes all the room that the storage has left. It can be deleted. */
+export interface BulkyBackup {
+  kind: 'fill-with-backup'
+  node: string
+  storage: string
+  vmid: number
+  notes: string
 }

@@ -1,0 +1,74 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { findRunningAttempt, isHandedIn } from '../../src/features/course/exam/attempt.ts'
+import { examPart } from '../../src/features/course/exam/exam-part.ts'
+import { planFinish, planStart } from '../../src/features/course/exam/plans.ts'
+import { resultCard } from '../../src/features/course/exam/result-card.ts'
+import { requireStudent } from '../../src/features/course/progress.ts'
+
+export default defineCommand({
+  aliases: { es: ['examen'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({ what: arg.choice(['finish', 'result']).optional() }),
+  positionals: ['what'],
+  text: {
+    en: {
+      summary: 'Take the exam: find and repair three faults in a night on call',
+      args: { what: 'Hand in (finish), or see your last result. Default: start the exam, or show it again' },
+      refusals: {
+        'no-result': {
+          says: 'You have not handed in an exam, and none is open.',
+          hint: 'learn exam',
+          button: 'Start the exam',
+        },
+        'exam-not-handed-in': {
+          says: 'The result comes when you hand in.',
+          hint: 'learn exam finish',
+          button: 'Hand in',
+        },
+      },
+    },
+    es: {
+      summary: 'Dar el examen: encontrar y reparar tres fallas en una noche de guardia',
+      args: { what: 'Entregar (finish) o ver tu última nota (result). Por defecto: empezarlo o volver a verlo' },
+      refusals: {
+        'no-result': {
+          says: 'No has entregado ningún examen ni tienes uno abierto.',
+          hint: 'learn exam',
+          button: 'Empezar el examen',
+        },
+        'exam-not-handed-in': {
+          says: 'El resultado llega cuando entregas.',
+          hint: 'learn exam finish',
+          button: 'Entregar',
+        },
+      },
+    },
+  },
+  phrases: {
+    en: ['(take|start) the exam', ['hand in the exam', 'what:finish']],
+    es: ['(dar|empezar) el examen', ['entregar el examen', 'what:finish']],
+    isChange: true,
+  },
+  examples: [
+    { say: 'learn exam', refuses: 'course-off' },
+    { say: 'learn exam finish', refuses: 'course-off' },
+  ],
+  plan(context) {
+    const { args, asker, services } = context
+    const progress = requireStudent(services).progress()
+    const running = findRunningAttempt(progress)
+
+    if (args.what === undefined) return running ? examPart.show(context) : planStart(context)
+    if (args.what === 'finish' && running) return planFinish(running, context)
+
+    const { exams = [] } = progress
+    if (exams.some(isHandedIn)) return answer(resultCard(exams, asker.language))
+    if (running) throw new Refused('exam-not-handed-in')
+    throw new Refused('no-result')
+  },
+})

@@ -1,0 +1,97 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { fill } from '../../src/core/language.ts'
+import { findRunningAttempt, saveAttempt } from '../../src/features/course/exam/attempt.ts'
+import { describeDiagnosis, sheetCard } from '../../src/features/course/exam/cards.ts'
+import {
+  causes,
+  findSubject,
+  listSubjects,
+  maxDiagnoses,
+  subjectKinds,
+} from '../../src/features/course/exam/diagnosis.ts'
+import { drawNight } from '../../src/features/course/exam/night.ts'
+import { examTexts } from '../../src/features/course/exam/texts.ts'
+import { changeLab } from '../../src/features/course/plans.ts'
+import { requireStudent } from '../../src/features/course/progress.ts'
+
+export default defineCommand({
+  aliases: { es: ['reportar', 'informar'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({ cause: arg.choice([...causes, 'none']), name: arg.text({ longest: 63 }) }),
+  positionals: ['cause', 'name'],
+  text: {
+    en: {
+      summary: 'Report a fault that you have found in the exam',
+      args: { cause: 'What is wrong; none withdraws a report', name: 'The VM, node or storage that has the fault' },
+      refusals: {
+        'no-exam': { says: 'Reports belong to an exam, and you have none open.', hint: 'learn exam', button: 'Exam' },
+        'not-a-subject': {
+          says: 'That cause cannot be reported of «{given}». This has cost you nothing.',
+          hint: 'Type it again with one of these names: {names}.',
+        },
+        'not-reported': { says: 'You have no report on {name}.', hint: 'learn check', button: 'My reports' },
+        'too-many-reports': {
+          says: 'You have made {max} reports already, and there are only three faults.',
+          hint: 'Withdraw one first, with the cause none and its name. `learn check` lists them.',
+          button: 'My reports',
+        },
+      },
+    },
+    es: {
+      summary: 'Reportar una falla que encontraste en el examen',
+      args: { cause: 'Qué está mal; none retira un reporte', name: 'La VM, el nodo o el almacenamiento con la falla' },
+      refusals: {
+        'no-exam': {
+          says: 'Los reportes son parte de un examen, y no tienes ninguno abierto.',
+          hint: 'learn exam',
+          button: 'Examen',
+        },
+        'not-a-subject': {
+          says: 'Esa causa no se puede reportar de «{given}». Esto no te resta nada.',
+          hint: 'Escríbelo otra vez con uno de estos nombres: {names}.',
+        },
+        'not-reported': { says: 'No tienes ningún reporte sobre {name}.', hint: 'learn check', button: 'Mis reportes' },
+        'too-many-reports': {
+          says: 'Ya hiciste {max} reportes, y solo hay tres fallas.',
+          hint: 'Retira uno primero, con la causa ninguno y su nombre. `learn check` los muestra.',
+          button: 'Mis reportes',
+        },
+      },
+    },
+  },
+  phrases: { en: ['report a fault in the exam'], es: ['reportar una falla del examen'], isChange: true },
+  examples: [{ say: 'learn report frozen web1', refuses: 'course-off' }],
+  plan({ args: { cause, name }, asker: { language }, services }) {
+    const student = requireStudent(services)
+    const attempt = findRunningAttempt(student.progress())
+    if (!attempt) throw new Refused('no-exam')
+
+    const allSubjects = listSubjects(drawNight(attempt.seed))
+    const subjects = allSubjects.filter(({ kind }) => cause === 'none' || subjectKinds[cause].includes(kind))
+    const subject = findSubject(subjects, name)?.name
+    if (subject === undefined) {
+      const names = subjects.map((candidate) => candidate.name).join(', ')
+      throw new Refused('not-a-subject', { arg: 'name', given: name, names })
+    }
+
+    const earlier = attempt.diagnoses?.find((diagnosis) => diagnosis.subject === subject)
+    const changed = cause === 'none' ? earlier : { cause, subject }
+    if (!changed) throw new Refused('not-reported', { name: subject })
+
+    const diagnoses = (attempt.diagnoses ?? []).filter((diagnosis) => diagnosis !== earlier)
+    if (cause !== 'none') diagnoses.push(changed)
+    if (diagnoses.length > maxDiagnoses) throw new Refused('too-many-reports', { max: maxDiagnoses })
+
+    const { noted, withdrawn } = examTexts[language].sheet
+    const title = fill(cause === 'none' ? withdrawn : noted, { diagnosis: describeDiagnosis(changed, language) })
+    return changeLab(title, async () => {
+      await saveAttempt(student, { diagnoses })
+      return { ...sheetCard({ ...attempt, diagnoses }, language), title }
+    })
+  },
+})

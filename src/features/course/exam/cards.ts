@@ -1,0 +1,92 @@
+/** The cards of an exam that is not handed in. None has a report that can be clicked. */
+import type { Answer } from '../../../core/command.ts'
+import { fill, type Language } from '../../../core/language.ts'
+import { type Action, commandButton } from '../../../core/message.ts'
+import { spellOption } from '../../../core/spanish/spanish-arguments.ts'
+import type { Progress } from '../classroom/student.ts'
+import type { ExamAttempt } from './attempt.ts'
+import { causes, type Diagnosis, maxDiagnoses, type SubjectKind, subjectKinds } from './diagnosis.ts'
+import { examPoints } from './grading.ts'
+import { drawNight } from './night.ts'
+import { backupStorage, type Shop } from './shop.ts'
+import { examTexts } from './texts.ts'
+
+const buttonLines = {
+  task: 'learn exam',
+  sheet: 'learn check',
+  finish: 'learn exam finish',
+  result: 'learn exam result',
+  progress: 'learn progress',
+}
+
+export type ExamButton = keyof typeof buttonLines
+
+export const labelButtons = (names: readonly ExamButton[], language: Language): { label: string; line: string }[] =>
+  names.map((name) => ({ label: examTexts[language].buttons[name], line: buttonLines[name] }))
+
+export const examButtons = (names: readonly ExamButton[], language: Language): Action[] =>
+  labelButtons(names, language).map(({ label, line }) => commandButton(line, label))
+
+export const listAsBullets = (lines: readonly string[]): string => lines.map((line) => `• ${line}`).join('\n')
+
+export const describeDiagnosis = ({ cause, subject }: Diagnosis, language: Language): string =>
+  `${spellOption(cause, language)} ${subject}`
+
+export const describeScoring = (language: Language): string => fill(examTexts[language].scoring, examPoints)
+
+export function titleOfExam({ exams = [] }: Progress, language: Language): string {
+  const { title, practiceTitle } = examTexts[language]
+  return exams.length > 1 ? practiceTitle : title
+}
+
+export function describeShop({ services, hasCeph }: Shop, language: Language): string {
+  const { story, expects, expectations } = examTexts[language]
+  const critical = services.filter(({ isCritical }) => isCritical)
+  const values = {
+    services: services.map(({ name, vmid }) => `${name} (${vmid})`).join(', '),
+    critical: critical.map(({ name }) => name).join(', '),
+    storage: backupStorage,
+  }
+
+  const nodes = hasCeph ? expectations.nodesAndCeph : expectations.nodes
+  const lines = [expectations.running, expectations.critical, nodes, expectations.backups]
+  return `${story}\n\n${expects}\n${listAsBullets(lines.map((line) => fill(line, values)))}`
+}
+
+export function describeWork(language: Language): string {
+  const texts = examTexts[language]
+  const kinds: SubjectKind[] = ['guest', 'node', 'storage']
+  const causeLines = kinds.map((kind) => {
+    const ownCauses = causes.filter((cause) => subjectKinds[cause][0] === kind)
+    const meanings = ownCauses.map((cause) => `\`${spellOption(cause, language)}\` (${texts.causes[cause]})`)
+    return `${texts.subjects[kind]}: ${meanings.join(', ')}.`
+  })
+
+  const reporting = `${texts.howToReport}\n${listAsBullets(causeLines)}`
+  return [texts.tools, reporting, describeScoring(language), texts.handIn].join('\n\n')
+}
+
+export function examCard(progress: Progress, language: Language): Answer {
+  const night = drawNight(progress.exams!.at(-1)!.seed)
+  return {
+    title: titleOfExam(progress, language),
+    state: 'info',
+    text: `${describeShop(night, language)}\n\n${describeWork(language)}`,
+    actions: examButtons(['sheet', 'finish'], language),
+  }
+}
+
+/** Shows what the student has reported. It says nothing about the cluster or about which reports are right. */
+export function sheetCard({ diagnoses = [], activeSeconds, hintCount }: ExamAttempt, language: Language): Answer {
+  const { sheet, handIn } = examTexts[language]
+  const reports = listAsBullets(diagnoses.map((diagnosis) => describeDiagnosis(diagnosis, language)))
+  const paragraphs = diagnoses.length === 0 ? [sheet.none] : [reports, sheet.noFeedback]
+  paragraphs.push(`${fill(sheet.effort, { minutes: Math.ceil(activeSeconds / 60), hintCount })} ${handIn}`)
+
+  return {
+    title: fill(sheet.title, { count: diagnoses.length, max: maxDiagnoses }),
+    state: 'info',
+    text: paragraphs.join('\n\n'),
+    actions: examButtons(['task', 'finish'], language),
+  }
+}

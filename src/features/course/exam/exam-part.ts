@@ -1,0 +1,44 @@
+import { answer, type Plan } from '../../../core/command.ts'
+import type { Language } from '../../../core/language.ts'
+import type { LessonView, Progress } from '../classroom/student.ts'
+import type { CoursePart, PartContext } from '../parts/part.ts'
+import { requireStudent } from '../progress.ts'
+import { type ExamAttempt, findOpenAttempt, isHandedIn } from './attempt.ts'
+import { describeShop, describeWork, examCard, labelButtons, sheetCard, titleOfExam } from './cards.ts'
+import { drawNight } from './night.ts'
+import { planHint, planReset } from './plans.ts'
+import { resultCard, summarizeResult } from './result-card.ts'
+
+/** What the `learn` commands do while the student's cluster is that of an exam. */
+export const examPart: CoursePart = {
+  show: (context) => untilHandedIn(context, (_attempt, progress) => answer(examCard(progress, context.asker.language))),
+  check: (context) => untilHandedIn(context, (attempt) => answer(sheetCard(attempt, context.asker.language))),
+  hint: (context) => untilHandedIn(context, (attempt) => planHint(attempt, context)),
+  reset: (context) => planReset(findOpenAttempt(requireStudent(context.services).progress())!, context),
+  view: (progress, _lessons, language) => viewExam(progress, language),
+}
+
+/** An exam that is handed in answers with its result. */
+function untilHandedIn(context: PartContext, plan: (attempt: ExamAttempt, progress: Progress) => Plan): Plan {
+  const progress = requireStudent(context.services).progress()
+  const attempt = findOpenAttempt(progress)!
+  return isHandedIn(attempt) ? answer(resultCard(progress.exams!, context.asker.language)) : plan(attempt, progress)
+}
+
+function viewExam(progress: Progress, language: Language): LessonView | undefined {
+  const attempt = findOpenAttempt(progress)
+  if (!attempt) return undefined
+
+  const exam = {
+    number: 0,
+    title: titleOfExam(progress, language),
+    explanation: describeShop(drawNight(attempt.seed), language),
+  }
+  if (!isHandedIn(attempt)) {
+    const buttons = labelButtons(['sheet', 'finish'], language)
+    return { ...exam, task: describeWork(language), isPassed: false, buttons }
+  }
+
+  const task = `${resultCard(progress.exams!, language).title}\n${summarizeResult(attempt, language)}`
+  return { ...exam, task, isPassed: true, buttons: labelButtons(['result', 'progress'], language) }
+}

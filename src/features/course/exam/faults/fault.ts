@@ -1,0 +1,32 @@
+import type { Language } from '../../../../core/language.ts'
+import type { StartingStep } from '../../classroom/starting-state.ts'
+import type { Cause } from '../diagnosis.ts'
+import type { ProblemKind } from '../problem.ts'
+import type { Service } from '../shop.ts'
+
+/** What the seed has drawn for a fault. Each fault uses the part that it strikes. */
+export interface Target {
+  service: Service
+  /** One node, or two for a lost quorum. */
+  nodes: readonly string[]
+}
+
+/** One kind of thing that goes wrong during the night. */
+export interface FaultRecipe {
+  strikes: 'critical-service' | 'other-service' | 'node' | 'two-nodes' | 'ceph-disk' | 'backup-storage'
+  /** It is a state of a running process or node, which a restart of the node would end or hide. */
+  endsWithRestart?: true
+  /** The causes that count as its diagnosis. The result names the first. */
+  causes: readonly [Cause, ...Cause[]]
+  /** The fault is repaired when its subject has none of these problems. */
+  symptoms: readonly ProblemKind[]
+  /** These problems of its subject take the symptoms away without repairing anything. */
+  hiddenBy?: readonly ProblemKind[]
+  /** A fair repair can cause these problems of its subject, so they are no damage. */
+  sideEffects?: readonly ProblemKind[]
+  steps(target: Target): StartingStep[]
+  /** The commands that can repair it, such as `vm start`. */
+  repairPaths: readonly string[]
+  /** With the places `{subject}`, `{node}` and `{rule}`. A hint says where to look, and the others stand in the result. */
+  text: Record<Language, { hint: string; cause: string; repair: string }>
+}

@@ -1,0 +1,92 @@
+/** Faults of a service without HA, which nothing restarts by itself. */
+import type { ApiCall } from '../../classroom/starting-state.ts'
+import { call } from '../../starting-steps.ts'
+import type { Service } from '../shop.ts'
+import type { FaultRecipe } from './fault.ts'
+
+const configure = ({ vmid, node }: Service, settings: ApiCall['params']): ApiCall =>
+  call('PUT', `/nodes/${node}/qemu/${vmid}/config`, settings)
+
+export const guestFaults = {
+  crashed: {
+    strikes: 'other-service',
+    endsWithRestart: true,
+    causes: ['stopped'],
+    symptoms: ['down', 'stopped'],
+    steps: ({ service: { vmid } }) => [{ kind: 'crash-guest', vmid }],
+    repairPaths: ['vm start'],
+    text: {
+      en: {
+        hint: 'Does {subject} do its work? Try `/pve why {subject}`.',
+        cause: 'The process of {subject} had crashed. Without HA, nothing starts a VM again.',
+        repair: '`/pve vm start {subject}`',
+      },
+      es: {
+        hint: '¿Está trabajando {subject}? Prueba `/pve why {subject}`.',
+        cause: 'El proceso de {subject} se había caído. Sin HA, nada vuelve a iniciar una VM.',
+        repair: '`/pve vm start {subject}`',
+      },
+    },
+  },
+  frozen: {
+    strikes: 'other-service',
+    endsWithRestart: true,
+    sideEffects: ['interrupted'],
+    causes: ['frozen'],
+    symptoms: ['paused', 'stopped'],
+    steps: ({ service: { vmid } }) => [{ kind: 'freeze-guest', vmid }],
+    repairPaths: ['vm resume', 'vm start', 'vm reset'],
+    text: {
+      en: {
+        hint: 'Does {subject} do its work? Try `/pve why {subject}`.',
+        cause: 'QEMU had paused {subject} after a write to its disk failed. It stays so until somebody resumes it.',
+        repair: '`/pve vm resume {subject}`',
+      },
+      es: {
+        hint: '¿Está trabajando {subject}? Prueba `/pve why {subject}`.',
+        cause:
+          'QEMU había pausado {subject} porque falló una escritura en su disco. Sigue así hasta que alguien la reanuda.',
+        repair: '`/pve vm resume {subject}`',
+      },
+    },
+  },
+  'leftover-lock': {
+    strikes: 'other-service',
+    endsWithRestart: true,
+    causes: ['locked'],
+    symptoms: ['locked'],
+    steps: ({ service }) => [configure(service, { lock: 'backup' })],
+    repairPaths: ['vm unlock'],
+    text: {
+      en: {
+        hint: 'Look closely at {subject}: `/pve vm show {subject}`',
+        cause: 'An interrupted backup had left its lock on {subject}, so the next backup would have failed.',
+        repair: '`/pve vm unlock {subject}`',
+      },
+      es: {
+        hint: 'Mira {subject} con atención: `/pve vm show {subject}`',
+        cause: 'Un respaldo interrumpido había dejado su bloqueo en {subject}, así que el siguiente habría fallado.',
+        repair: '`/pve vm unlock {subject}`',
+      },
+    },
+  },
+  'unplugged-nic': {
+    strikes: 'other-service',
+    causes: ['unplugged'],
+    symptoms: ['unplugged'],
+    steps: ({ service }) => [configure(service, { net0: 'virtio,bridge=vmbr0,link_down=1' })],
+    repairPaths: ['vm nic set', 'vm nic add'],
+    text: {
+      en: {
+        hint: 'Look closely at {subject}: `/pve vm show {subject}`',
+        cause: 'The network device of {subject} was disconnected. The VM ran, but nobody could reach it.',
+        repair: '`/pve vm nic set {subject} net0 connected:true`',
+      },
+      es: {
+        hint: 'Mira {subject} con atención: `/pve vm show {subject}`',
+        cause: 'La tarjeta de red de {subject} estaba desconectada. La VM funcionaba, pero nadie llegaba a ella.',
+        repair: '`/pve vm nic set {subject} net0 connected:true`',
+      },
+    },
+  },
+} satisfies Record<string, FaultRecipe>

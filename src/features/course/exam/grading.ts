@@ -1,0 +1,99 @@
+/** Decides what was found, repaired and broken, and what that is worth. */
+import type { OrderedChange } from '../classroom/student.ts'
+import type { ExamAttempt, Repair } from './attempt.ts'
+import { isDiagnosisOf, judgeDiagnosis } from './diagnosis.ts'
+import { type Fault, losesNodes, type Night } from './night.ts'
+import { isDataLoss, keepGravest, type Problem, type ProblemKind } from './problem.ts'
+import { ruleOf } from './shop.ts'
+
+/** Repairs without a diagnosis give at most 2.5 points with the bonus, since buttons alone can make them. */
+export const examPoints = {
+  foundAndRepaired: 3,
+  foundOnly: 1.5,
+  repairedOnly: 0.5,
+  bonus: 1,
+  perWrongDiagnosis: 1,
+  perHint: 1,
+  perDamage: 1,
+  perDataLoss: 2,
+}
+
+function isSymptom(fault: Fault, { kind, subject }: Problem): boolean {
+  return fault.subjects.includes(subject) && fault.symptoms.includes(kind)
+}
+
+/** A guest that has never run is down because of its own fault, or else because nodes were lost. */
+function findCause({ faults }: Night, problem: Problem): Fault | undefined {
+  const ownFault = faults.find((fault) => isSymptom(fault, problem))
+  return ownFault ?? (problem.kind === 'down' ? faults.find(losesNodes) : undefined)
+}
+
+export function isRepaired(fault: Fault, night: Night, problems: readonly Problem[]): boolean {
+  const hidingKinds: ProblemKind[] = ['deleted', 'unreachable', ...(fault.hiddenBy ?? [])]
+  const isHidden = problems.some(({ kind, subject }) => fault.subjects.includes(subject) && hidingKinds.includes(kind))
+  return !isHidden && !problems.some((problem) => findCause(night, problem) === fault)
+}
+
+/** Adds the problems that no fault explains to the damage from before a reset. */
+export function addDamage({ damage = [] }: ExamAttempt, night: Night, problems: readonly Problem[]): Problem[] {
+  const isSideEffect = ({ kind, subject }: Problem): boolean =>
+    night.faults.some(({ subjects, sideEffects }) => subjects.includes(subject) && sideEffects?.includes(kind))
+
+  const newDamage = problems.filter(
+    (problem) => problem.kind !== 'unreachable' && !findCause(night, problem) && !isSideEffect(problem),
+  )
+  return keepGravest([...damage, ...newDamage])
+}
+
+export function listRepairs(night: Night, problems: readonly Problem[], changes: readonly OrderedChange[]): Repair[] {
+  const repairedFaults = night.faults.filter((fault) => isRepaired(fault, night, problems))
+  return repairedFaults.map((fault): Repair => {
+    const change = changes.findLast((candidate) => isRepairOf(fault, candidate))
+    return change?.origin === 'card' ? { fault: fault.kind, givenLine: change.line } : { fault: fault.kind }
+  })
+}
+
+function isRepairOf({ repairPaths, subjects, target }: Fault, { path, line, title }: OrderedChange): boolean {
+  if (!repairPaths.includes(path)) return false
+
+  const { service } = target
+  const names = subjects.includes(service.name) ? [service.name, String(service.vmid), ruleOf(service)] : subjects
+  const words = `${line} ${title}`.split(/[^\w-]+/)
+  return names.some((name) => words.includes(name))
+}
+
+export const isFound = (fault: Fault, { diagnoses = [] }: ExamAttempt): boolean =>
+  diagnoses.some((diagnosis) => isDiagnosisOf(fault, diagnosis))
+
+export const findRepair = ({ kind }: Fault, { repairs = [] }: ExamAttempt): Repair | undefined =>
+  repairs.find(({ fault }) => fault === kind)
+
+export function scoreFault(fault: Fault, attempt: ExamAttempt): number {
+  const wasRepaired = findRepair(fault, attempt) !== undefined
+  if (isFound(fault, attempt)) return wasRepaired ? examPoints.foundAndRepaired : examPoints.foundOnly
+  return wasRepaired ? examPoints.repairedOnly : 0
+}
+
+export const priceDamage = (problem: Problem): number =>
+  isDataLoss(problem) ? examPoints.perDataLoss : examPoints.perDamage
+
+export const earnsBonus = ({ faults }: Night, { repairs = [], damage = [] }: ExamAttempt): boolean =>
+  repairs.length === faults.length && damage.length === 0
+
+export const countWrongDiagnoses = (night: Night, { diagnoses = [] }: ExamAttempt): number =>
+  diagnoses.filter((diagnosis) => judgeDiagnosis(night, diagnosis) === 'wrong').length
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
+
+/** @param attempt with its repairs and all its damage */
+export function gradeAttempt(night: Night, attempt: ExamAttempt): number {
+  const gains = night.faults.map((fault) => scoreFault(fault, attempt))
+  if (earnsBonus(night, attempt)) gains.push(examPoints.bonus)
+
+  const costs = [
+    examPoints.perWrongDiagnosis * countWrongDiagnoses(night, attempt),
+    examPoints.perHint * attempt.hintCount,
+    ...(attempt.damage ?? []).map(priceDamage),
+  ]
+  return Math.max(0, sum(gains) - sum(costs))
+}

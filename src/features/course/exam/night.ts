@@ -1,0 +1,105 @@
+/** Draws the shop and its faults from the seed of an attempt. */
+import { fill, type Language } from '../../../core/language.ts'
+import type { StartingState } from '../classroom/starting-state.ts'
+import { shuffle } from '../seeded.ts'
+import { nodeNames } from '../starting-steps.ts'
+import { clusterFaults } from './faults/cluster-faults.ts'
+import type { FaultRecipe, Target } from './faults/fault.ts'
+import { guestFaults } from './faults/guest-faults.ts'
+import { haFaults } from './faults/ha-faults.ts'
+import { backupStorage, buildShop, drawServices, ruleOf, type Service, type Shop } from './shop.ts'
+
+export const faultCount = 3
+
+const recipesByKind = { ...haFaults, ...guestFaults, ...clusterFaults }
+
+/** It is stored with a student's result, so a name never changes. */
+export type FaultKind = keyof typeof recipesByKind
+
+const recipes: Record<FaultKind, FaultRecipe> = recipesByKind
+
+/** Stored attempts are drawn again from their seeds, so this list and its order must stay as they are. */
+export const faultKinds = Object.keys(recipes) as FaultKind[]
+
+export interface Fault extends FaultRecipe {
+  kind: FaultKind
+  target: Target
+  /** The name of its guest or storage, or of its nodes. */
+  subjects: readonly string[]
+}
+
+export interface Night extends Shop {
+  /** A fault that takes nodes away is the last. */
+  faults: Fault[]
+}
+
+export const losesNodes = ({ strikes }: FaultRecipe): boolean => strikes === 'node' || strikes === 'two-nodes'
+
+const strikesService = ({ strikes }: FaultRecipe): boolean =>
+  strikes === 'critical-service' || strikes === 'other-service'
+
+const isInServerRoom = (recipe: FaultRecipe): boolean => losesNodes(recipe) || recipe.strikes === 'ceph-disk'
+
+/** Whether one of the two faults would hide or repair the other. */
+function areInConflict(a: FaultRecipe, b: FaultRecipe): boolean {
+  if (isInServerRoom(a) && isInServerRoom(b)) return true
+  if (a.strikes === 'backup-storage' && b.strikes === 'backup-storage') return true
+
+  // Without quorum, the watchdog restarts the node that is left.
+  const pair = [a, b]
+  return pair.some(({ strikes }) => strikes === 'two-nodes') && pair.some(({ endsWithRestart }) => endsWithRestart)
+}
+
+function drawKinds(seed: number): FaultKind[] {
+  const kinds: FaultKind[] = []
+  for (const kind of shuffle(faultKinds, seed, 'faults')) {
+    if (!kinds.some((other) => areInConflict(recipes[kind], recipes[other]))) kinds.push(kind)
+  }
+  return kinds.slice(0, faultCount)
+}
+
+export function drawNight(seed: number, kinds: readonly FaultKind[] = drawKinds(seed)): Night {
+  const services = drawServices(seed)
+  const nodes = shuffle(nodeNames, seed, 'struck nodes')
+  const candidates = shuffle(services, seed, 'struck services')
+  const critical = candidates.filter(({ isCritical }) => isCritical)
+  const others = candidates.filter(({ isCritical }) => !isCritical)
+
+  const faults = kinds.map((kind, index): Fault => {
+    const recipe = recipes[kind]
+    const service = recipe.strikes === 'critical-service' ? critical[index]! : others[index]!
+    const target = { service, nodes: nodes.slice(0, recipe.strikes === 'two-nodes' ? 2 : 1).sort() }
+    return { ...recipe, kind, target, subjects: listSubjects(recipe, target) }
+  })
+  faults.sort((a, b) => Number(losesNodes(a)) - Number(losesNodes(b)))
+
+  // A lost node would hide the faults of its guests, so those live on the node that no fault strikes.
+  const lostNodes = faults.find(losesNodes)?.target.nodes ?? []
+  const struckServices: Service[] = faults.filter(strikesService).map(({ target }) => target.service)
+  for (const service of struckServices) {
+    if (lostNodes.includes(service.node)) service.node = nodes.at(-1)!
+  }
+
+  // A lost node takes its Ceph disks with it, which would look like one more fault.
+  return { services, faults, hasCeph: lostNodes.length === 0 }
+}
+
+function listSubjects(recipe: FaultRecipe, { service, nodes }: Target): readonly string[] {
+  if (strikesService(recipe)) return [service.name]
+  return recipe.strikes === 'backup-storage' ? [backupStorage] : nodes
+}
+
+/** HA has acted on the settings before a node fails, and has fenced that node before the student arrives. */
+export function startingStateOf(night: Night): StartingState {
+  const steps = buildShop(night)
+  for (const fault of night.faults) {
+    steps.push(...fault.steps(fault.target), { kind: 'wait', seconds: losesNodes(fault) ? 240 : 30 })
+  }
+  return { scenario: 'cluster', steps }
+}
+
+export function describeFault(fault: Fault, part: keyof FaultRecipe['text']['en'], language: Language): string {
+  const { service } = fault.target
+  const values = { subject: fault.subjects.join(', '), node: service.node, rule: ruleOf(service) }
+  return fill(fault.text[language][part], values)
+}

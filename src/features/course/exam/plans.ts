@@ -1,0 +1,138 @@
+/** The steps of an exam that cannot be taken back. Each waits for a confirmation. */
+import { type ActPlan, type Answer, act, answer, type Plan } from '../../../core/command.ts'
+import { fill } from '../../../core/language.ts'
+import type { Student } from '../classroom/student.ts'
+import type { PartContext } from '../parts/part.ts'
+import { changeLab } from '../plans.ts'
+import { requireStudent } from '../progress.ts'
+import { newSeed } from '../seeded.ts'
+import { type ExamAttempt, isHandedIn, saveAttempt } from './attempt.ts'
+import { describeScoring, examButtons, examCard, listAsBullets } from './cards.ts'
+import { addDamage, countWrongDiagnoses, examPoints, gradeAttempt, isFound, listRepairs } from './grading.ts'
+import { inspectShop, listInterruptions } from './inspect.ts'
+import { describeFault, drawNight, faultCount, startingStateOf } from './night.ts'
+import { resultCard } from './result-card.ts'
+import { examTexts } from './texts.ts'
+
+const afterConfirmation = (plan: Pick<ActPlan, 'title' | 'warnings' | 'act'> & Partial<Pick<ActPlan, 'shows'>>): Plan =>
+  act({ shows: [], explain: { shell: [], clicks: [] }, risk: 'endangers', ...plan })
+
+/** Replaces the student's cluster with a night on call. The open lesson and all results stay. */
+export async function startExam(student: Student, seed: number): Promise<void> {
+  await student.cluster.reset(startingStateOf(drawNight(seed)))
+
+  const progress = student.progress()
+  const attempt = { seed, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
+  await student.saveProgress({ ...progress, part: 'exam', exams: [...(progress.exams ?? []), attempt] })
+}
+
+export function planStart({ asker: { identity, language }, services }: PartContext): Plan {
+  const student = requireStudent(services)
+  const { start } = examTexts[language]
+  const grade = student.progress().exams?.[0]?.grade
+  const isPractice = grade !== undefined
+
+  return afterConfirmation({
+    title: isPractice ? start.practiceTitle : start.title,
+    shows: [
+      { name: start.task, value: start.summary },
+      { name: start.grade, value: describeScoring(language) },
+    ],
+    warnings: [isPractice ? fill(start.gradeStays, { grade }) : start.counts, start.replaces],
+    async act() {
+      await services.preferences.setLanguage(identity, language)
+      await startExam(student, newSeed())
+      return examCard(student.progress(), language)
+    },
+  })
+}
+
+/** There is a hint for every fault, reported or not, since running out of hints would prove the reports right. */
+export function planHint(attempt: ExamAttempt, { asker: { language }, services }: PartContext): Plan {
+  const { hint } = examTexts[language]
+  const { faults } = drawNight(attempt.seed)
+  const { hintedFaults = [] } = attempt
+
+  const hintsCard = (kinds: readonly string[]): Answer => {
+    const hinted = kinds.flatMap((hintedKind) => faults.filter(({ kind }) => kind === hintedKind))
+    return {
+      title: fill(hint.title, { number: kinds.length, count: faults.length }),
+      state: 'info',
+      text: listAsBullets(hinted.map((fault) => describeFault(fault, 'hint', language))),
+    }
+  }
+
+  // A lost node comes first, because other faults cannot be repaired without quorum.
+  const remaining = faults.filter(({ kind }) => !hintedFaults.includes(kind)).reverse()
+  const next = remaining.find((fault) => !isFound(fault, attempt)) ?? remaining[0]
+  if (!next) return answer(hintsCard(hintedFaults))
+
+  return afterConfirmation({
+    title: hint.ask,
+    warnings: [fill(hint.price, examPoints)],
+    async act() {
+      const kinds = [...hintedFaults, next.kind]
+      await saveAttempt(requireStudent(services), { hintedFaults: kinds, hintCount: kinds.length })
+      return hintsCard(kinds)
+    },
+  })
+}
+
+export function planReset(attempt: ExamAttempt, { asker: { language }, services }: PartContext): Plan {
+  const student = requireStudent(services)
+  const { reset } = examTexts[language]
+  const night = drawNight(attempt.seed)
+
+  if (isHandedIn(attempt)) {
+    return changeLab(reset.title, async () => {
+      await student.cluster.reset(startingStateOf(night))
+      return { title: reset.done, text: reset.gradeStays, actions: examButtons(['result'], language) }
+    })
+  }
+
+  return afterConfirmation({
+    title: reset.title,
+    warnings: [reset.warning],
+    async act() {
+      // A reset is the way out of a cluster that is broken beyond reading, so it does not depend on an answer.
+      const inspection = await inspectShop(night, student, services)
+      const problems = inspection === 'unreadable' ? listInterruptions(night, student) : inspection.problems
+
+      await saveAttempt(student, { damage: addDamage(attempt, night, problems) })
+      await student.cluster.reset(startingStateOf(night))
+      return { title: reset.done, text: reset.kept, actions: examButtons(['task', 'sheet'], language) }
+    },
+  })
+}
+
+export async function planFinish(attempt: ExamAttempt, context: PartContext): Promise<Plan> {
+  const { asker, services } = context
+  const student = requireStudent(services)
+  const { finish, unreadable } = examTexts[asker.language]
+  const night = drawNight(attempt.seed)
+
+  const inspection = await inspectShop(night, student, services)
+  if (inspection === 'unreadable') return answer({ ...unreadable, state: 'warning' })
+
+  const jobs = await services.jobs.list({ live: true, most: 3 })
+  const warnings = jobs.map(({ title }) => fill(finish.busy, { job: title }))
+  if (jobs.length === 0 && inspection.isSettling) warnings.push(finish.settling)
+
+  const count = attempt.diagnoses?.length ?? 0
+  if (count < faultCount) warnings.push(fill(finish.fewReports, { count }))
+
+  // A confirmation makes the plan again, so the inspection is from that moment.
+  return afterConfirmation({
+    title: finish.title,
+    warnings: [...warnings, finish.final],
+    async act() {
+      const repairs = listRepairs(night, inspection.problems, student.cluster.changes())
+      const damage = addDamage(attempt, night, inspection.problems)
+      const grade = gradeAttempt(night, { ...attempt, repairs, damage })
+      const wrongAnswerCount = countWrongDiagnoses(night, attempt)
+
+      const { exams = [] } = await saveAttempt(student, { repairs, damage, grade, wrongAnswerCount })
+      return resultCard(exams, asker.language)
+    },
+  })
+}

@@ -1,0 +1,68 @@
+import { forPeople, type ListedMessage } from '../../../../src/core/message.ts'
+import type { Student } from '../../../../src/features/course/classroom/student.ts'
+import { drawNight, type FaultKind, faultKinds } from '../../../../src/features/course/exam/night.ts'
+import { startExam } from '../../../../src/features/course/exam/plans.ts'
+import type { CourseBot } from '../classroom/course-bot.ts'
+import type { ExamChat } from './card-reader.ts'
+
+/** All that a person reads on a card, without its buttons. */
+export function textOf({ message }: ListedMessage): string {
+  const { title, text = '', fields = [], table, error } = forPeople(message)
+  const rows = table?.rows.map((row) => row.join('\t')) ?? []
+  const lines = [title, text, ...fields.map(({ name, value }) => `${name}: ${value}`), ...rows]
+  if (error) lines.push(error.says, error.hint)
+  return lines.join('\n')
+}
+
+export function findSeed(...kinds: FaultKind[]): number {
+  for (let seed = 1; seed < 100_000; seed += 1) {
+    const { faults } = drawNight(seed)
+    if (kinds.every((wanted) => faults.some(({ kind }) => kind === wanted))) return seed
+  }
+  throw new Error(`no seed draws ${kinds.join(' with ')}`)
+}
+
+/** Finds the first seeds that each add a kind of fault, until all kinds are drawn. */
+export function findSeedsForAllFaults(): number[] {
+  const missing = new Set(faultKinds)
+  const seeds: number[] = []
+  for (let seed = 1; missing.size > 0; seed += 1) {
+    const newFaults = drawNight(seed).faults.filter(({ kind }) => missing.has(kind))
+    if (newFaults.length < Math.min(2, missing.size - 2) || newFaults.length === 0) continue
+
+    for (const { kind } of newFaults) missing.delete(kind)
+    seeds.push(seed)
+  }
+  return seeds
+}
+
+/** Enrolls a student. With a seed, they are in the exam that it draws. */
+export async function seatExaminee(course: CourseBot, user: string, language: string, seed?: number) {
+  const web = course.student(user, language)
+  const seat = () => course.bot().registry!.seatOf(`web:${user}`)!
+  await web.say(language === 'es' ? 'aprender velocidad' : 'learn speed')
+  if (seed !== undefined) await seat().use(({ student }) => startExam(student, seed))
+
+  let lastCard: ListedMessage
+  const chat: ExamChat = {
+    async say(line) {
+      lastCard = await web.say(line)
+      return textOf(lastCard)
+    },
+    async confirm() {
+      const { id } = lastCard
+      await web.click(lastCard, 'confirm')
+      return textOf(await web.card((card) => card.id === id && isOver(card)))
+    },
+  }
+
+  const progress = (): Promise<ReturnType<Student['progress']>> => seat().use(({ student }) => student.progress())
+
+  /** Stops the student's cluster, so that it takes no time from the tests that follow. */
+  const leave = (): Promise<void> => seat().close()
+  return { ...chat, web, seat, progress, leave }
+}
+
+const isOver = ({ message }: ListedMessage): boolean => !['waiting', 'queued', 'running'].includes(message.state)
+
+export type Examinee = Awaited<ReturnType<typeof seatExaminee>>
