@@ -1,4 +1,5 @@
-import type { CallOptions, Proxmox } from './port.ts'
+import type { CallOptions, ClusterStatus, Proxmox } from './port.ts'
+import { compareNames } from './stable-order.ts'
 
 /** Calls about the whole cluster, which a node without quorum answers with its last known data. */
 const clusterCalls = [
@@ -22,40 +23,51 @@ const otherNodesTimeoutMs = 1_500
 /** For this long after no other node has answered, they are asked without waiting for them. */
 const knownDeadForMs = 60_000
 
+/** Whom to ask about the cluster. `prefer` is set only if no node has quorum. */
+type Route = Pick<CallOptions, 'avoid' | 'prefer'>
+
 /**
  * A client that asks another node if the first one has no quorum, because that one would show old data and the other nodes
- * as offline. If no node has quorum, its answer is returned. Costs one more request every two seconds.
+ * as offline. If no node has quorum, the same one is asked every time. Costs one more request every two seconds.
  */
 export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
-  let found: { at: number; avoid: Promise<readonly string[]> } | undefined
+  let found: { at: number; route: Promise<Route> } | undefined
   let othersDeadUntilMs = 0
+  let lastRead: { atMs: number; nodeWithoutQuorum: string | undefined } | undefined
 
-  const nodesToAvoid = (): Promise<readonly string[]> => {
+  async function chooseRoute(): Promise<Route> {
     if (!found || now() - found.at >= validForMs) {
       // If the check fails, the call itself fails as well and reports the error.
-      found = { at: now(), avoid: findNodeWithoutQuorum().catch(() => []) }
+      found = { at: now(), route: findRoute().catch(() => ({})) }
     }
-    return found.avoid
+
+    const route = await found.route
+    lastRead = { atMs: now(), nodeWithoutQuorum: route.prefer }
+    return route
   }
 
-  async function findNodeWithoutQuorum(): Promise<string[]> {
+  async function findRoute(): Promise<Route> {
     const first = await proxmox.clusterStatus()
     if (first.cluster?.quorate !== false) {
       othersDeadUntilMs = 0
-      return []
+      return {}
     }
 
-    const here = first.members.filter(({ local, online }) => local || online).map(({ name }) => name)
     const areOthersKnownDead = now() < othersDeadUntilMs
-    const isQuorateElsewhere = askOtherNodes(here)
-    if (areOthersKnownDead) return []
-    return (await isQuorateElsewhere) ? here : []
+    const asking = askOtherNodes(listSide(first))
+    const others = areOthersKnownDead ? [] : await asking
+
+    const hasQuorumElsewhere = others.some(({ cluster }) => cluster?.quorate)
+    if (!hasQuorumElsewhere) return routeToLargestSide([first, ...others.filter(({ cluster }) => cluster)])
+
+    const minorities = [first, ...others.filter(({ cluster }) => !cluster?.quorate)]
+    return { avoid: minorities.flatMap(listSide) }
   }
 
-  async function askOtherNodes(here: readonly string[]): Promise<boolean> {
+  async function askOtherNodes(here: readonly string[]): Promise<ClusterStatus[]> {
     const statuses = await proxmox.otherStatuses(here, { timeoutMs: otherNodesTimeoutMs })
     othersDeadUntilMs = statuses.length === 0 ? now() + knownDeadForMs : 0
-    return statuses.some(({ cluster }) => cluster?.quorate)
+    return statuses
   }
 
   const checked = Object.fromEntries(
@@ -64,9 +76,25 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
       return [
         name,
         async (options?: CallOptions) =>
-          call(options?.avoid || options?.prefer ? options : { ...options, avoid: await nodesToAvoid() }),
+          call(options?.avoid || options?.prefer ? options : { ...options, ...(await chooseRoute()) }),
       ]
     }),
   ) as Pick<Proxmox, (typeof clusterCalls)[number]>
-  return { ...proxmox, ...checked }
+
+  const nodeReadWithoutQuorum = (sinceMs: number): string | undefined =>
+    lastRead && lastRead.atMs >= sinceMs ? lastRead.nodeWithoutQuorum : undefined
+  return { ...proxmox, ...checked, nodeReadWithoutQuorum }
+}
+
+/** The node that answered and those that it reaches, by name. */
+function listSide({ members }: ClusterStatus): string[] {
+  const side = members.filter(({ local, online }) => local || online)
+  return side.map(({ name }) => name).sort(compareNames)
+}
+
+/** Among sides of one size the names decide, so the choice does not depend on which node has answered first. */
+function routeToLargestSide(statuses: readonly ClusterStatus[]): Route {
+  const sides = statuses.map(listSide).sort((a, b) => b.length - a.length || compareNames(a.join(), b.join()))
+  const largest = sides[0]!
+  return { prefer: largest[0]!, avoid: sides.flat().filter((name) => !largest.includes(name)) }
 }

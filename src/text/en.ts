@@ -151,6 +151,9 @@ export const en = {
   },
   say: {
     reading: 'Reading cluster {cluster}…',
+    viewpoint: 'Seen from',
+    viewpointWithoutQuorum:
+      '{node}, which has no quorum. A node that it shows as offline may be on and only cut off from it.',
     formText: '`{command}` still needs: {missing}',
     nameInUse:
       'The name {name} is already in use by VMID {vmids}. Two guests with one name can only be told apart by VMID.',

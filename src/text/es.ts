@@ -148,6 +148,9 @@ export const es: Same<typeof en> = {
   },
   say: {
     reading: 'Leyendo el clúster {cluster}…',
+    viewpoint: 'Visto desde',
+    viewpointWithoutQuorum:
+      '{node}, que no tiene quórum. Un nodo que muestra fuera de línea puede estar encendido y solo sin conexión con él.',
     formText: 'A `{command}` todavía le falta: {missing}',
     nameInUse:
       'El nombre {name} ya lo usa el VMID {vmids}. Dos guests con el mismo nombre solo se distinguen por su VMID.',

@@ -54,6 +54,29 @@ test('a node that is cut off is not asked for the cluster; where none has quorum
   await client.close()
 })
 
+test('without quorum anywhere the same node is asked, whichever has answered last', async () => {
+  await sim.cluster.clock.advance(60)
+  const { client, proxmox, later } = reader()
+  await client.reachableNodes()
+  for (const name of ['pve2', 'pve3']) cutNetwork(sim.cluster, node(name))
+  await sim.cluster.clock.advance(10)
+
+  for (const prefer of ['pve2', 'pve1', 'pve3']) {
+    await client.clusterStatus({ prefer })
+    later()
+    const { members } = await proxmox.clusterStatus()
+    expect(members.filter(({ online }) => online).map(({ name }) => name)).toEqual(['pve1'])
+    expect(proxmox.nodeReadWithoutQuorum?.(0)).toBe('pve1')
+  }
+
+  for (const name of ['pve2', 'pve3']) healNetwork(sim.cluster, node(name))
+  await sim.cluster.clock.advance(60)
+  later()
+  await proxmox.clusterStatus()
+  expect(proxmox.nodeReadWithoutQuorum?.(0)).toBeUndefined()
+  await client.close()
+})
+
 test('a job reaches a healthy node although the node that its client used last is cut off', async () => {
   await sim.cluster.clock.advance(60)
   const nodes = new KnownNodes()

@@ -1,15 +1,16 @@
 import type { AuditEntry } from '../audit.ts'
 import { shortTitle, showOnCard } from '../cards/order-card.ts'
 import { CardStage } from '../cards/outbox.ts'
-import type { ChangePlan, Plan, RunPlan } from '../command.ts'
+import { type Answer, answer, type ChangePlan, type Plan, type RunPlan } from '../command.ts'
 import { Unavailable } from '../errors.ts'
 import type { DispatchServices } from '../events.ts'
 import { withCurrentGuests } from '../guests/current-guests.ts'
 import { retryWithCurrentNames } from '../guests/renamed-guests.ts'
 import { fill } from '../language.ts'
+import type { Field } from '../message.ts'
 import { refuseUnlessItCanWait } from '../parsing/due-order.ts'
 import { convertArguments } from '../parsing/parse.ts'
-import type { ProxmoxPort } from '../ports.ts'
+import type { ProxmoxPort, Words } from '../ports.ts'
 import { noNode, type Order } from './order.ts'
 import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
 import { isBeforeDue } from './schedule.ts'
@@ -47,8 +48,9 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
     })
   }
 
-  const planning =
-    cluster === '' ? planWith() : retryWithCurrentNames(withCurrentGuests(services.clusters.get(cluster)), planWith)
+  const beganAtMs = Date.now()
+  const client = cluster === '' ? undefined : services.clusters.get(cluster)
+  const planning = client ? retryWithCurrentNames(withCurrentGuests(client), planWith) : planWith()
   const plan = await planning.catch((error) => {
     const hasTimedOut = error === signal.reason
     throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
@@ -56,7 +58,18 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
 
   if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
   await refuseUnlessItCanWait(order, plan, services)
-  return plan
+
+  const viewpoint = client?.nodeReadWithoutQuorum?.(beganAtMs)
+  if (plan.kind !== 'answer' || viewpoint === undefined) return plan
+  return answer(withViewpoint(plan.answer, viewpoint, services.words[language]))
+}
+
+/** A node without quorum calls every node that it does not reach offline, so the card says whose word that is. */
+function withViewpoint(card: Answer, node: string, { say }: Words): Answer {
+  const field: Field = { name: say.viewpoint, value: fill(say.viewpointWithoutQuorum, { node }), tone: 'warning' }
+  const marked = { ...card, fields: [...(card.fields ?? []), field] }
+  if (card.abridged) marked.abridged = { ...card.abridged, fields: [...(card.abridged.fields ?? []), field] }
+  return marked
 }
 
 /**
