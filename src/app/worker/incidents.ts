@@ -2,7 +2,7 @@ import { StartBlockerCache } from '../../cluster/ha/prediction/start-blocker-cac
 import { WakeAddresses } from '../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { listManualPowerNodes, openDevices } from '../../features/drills/devices.ts'
-import { eventCard } from '../../features/incidents/cards/incident-card.ts'
+import { expectedEventCard } from '../../features/incidents/cards/incident-card.ts'
 import { createReader } from '../../features/incidents/cards/incident-lines.ts'
 import type { ReadCluster } from '../../features/incidents/cluster-observer.ts'
 import { diagnoseFaults } from '../../features/incidents/faults/diagnose.ts'
@@ -46,7 +46,7 @@ export function startIncidentUpdaters(
       posts: posts(cluster),
       expectations: () => expectations.list(cluster),
       async showExpected({ job, shown: { card, ...place } }, event) {
-        const message = eventCard(event, createReader(words, access, { ...place, tz: config.oncall.tz }))
+        const message = expectedEventCard(event, createReader(words, access, { ...place, tz: config.oncall.tz }))
         const key = `${card}.${job}.${makeId(event.key)}`
         await outbox.put({ ...place, key, order: CardStage.final, message: { ...message, job, thread: place.thread } })
       },

@@ -55,6 +55,12 @@ export const incidentsEn = {
     'drill.started': 'Drill started: {node}',
     'drill.ended': 'Drill ended: {node}',
   },
+  /** The same where a job has announced the event. */
+  expected: {
+    'quorum.lost': 'As planned, cluster {cluster} is read-only for now',
+    'quorum.back': 'Cluster {cluster} accepts changes again',
+    'cluster.unseen': 'As planned, cluster {cluster} does not respond for now',
+  },
   /** The same where the event says more. */
   more: {
     backupJob: 'A backup job failed on {node}',
@@ -190,6 +196,7 @@ export const incidentsEn = {
     'one-witness': 'Only one node responds, so no other node confirms this.',
     'lost-lock': 'The node lost its HA lock, so HA does nothing there.',
     'lrm-restart': 'The HA service of the node is restarting, as it does in an update.',
+    found: 'It was already so when Quorum began to watch the cluster. Times count from then.',
     unwatched: 'It happened while the cluster was not being watched.',
     moving: 'Its migration does not end.',
     fencing: 'The fencing of its node does not end.',
@@ -354,6 +361,11 @@ export const incidentsEs: Same<typeof incidentsEn> = {
     'drill.started': 'Empezó un simulacro: {node}',
     'drill.ended': 'Terminó un simulacro: {node}',
   },
+  expected: {
+    'quorum.lost': 'Como estaba previsto, el clúster {cluster} queda en solo lectura por ahora',
+    'quorum.back': 'El clúster {cluster} acepta cambios otra vez',
+    'cluster.unseen': 'Como estaba previsto, el clúster {cluster} no responde por ahora',
+  },
   more: {
     backupJob: 'Falló un trabajo de respaldo en {node}',
     backups: 'Falló el respaldo de {guests} en {node}',
@@ -487,6 +499,7 @@ export const incidentsEs: Same<typeof incidentsEn> = {
     'one-witness': 'Solo responde un nodo, así que ningún otro lo confirma.',
     'lost-lock': 'El nodo perdió su bloqueo de HA, así que HA no hace nada ahí.',
     'lrm-restart': 'El servicio de HA del nodo se está reiniciando, como en una actualización.',
+    found: 'Ya era así cuando Quorum empezó a vigilar el clúster. Los tiempos se cuentan desde entonces.',
     unwatched: 'Ocurrió mientras el clúster no se vigilaba.',
     moving: 'Su migración no termina.',
     fencing: 'El fencing de su nodo no termina.',

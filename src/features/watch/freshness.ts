@@ -1,4 +1,5 @@
 import type { EventCollector } from './event-collector.ts'
+import { foundCause, foundFaultAfterMs } from './found-faults.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate } from './snapshot.ts'
 import type { Freshness, WatchState } from './state.ts'
 
@@ -77,7 +78,8 @@ function reportQuorum(next: Freshness, collector: EventCollector): void {
 }
 
 function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterSnapshot, collector: EventCollector) {
-  if (!next.hasBeenFresh || next.isLossReported) return
+  if (next.isLossReported) return
+  if (!next.hasBeenFresh) return reportFoundWithoutQuorum(next, snapshot, collector)
 
   const hasSecondWitness = (snapshot.witnesses ?? []).length > 1
   if (!hasSecondWitness && before.state !== 'stale') return
@@ -90,6 +92,14 @@ function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterS
     since: formatLossTime(next),
     fencing: findArmedNodes(snapshot),
   })
+}
+
+/** Nobody knows since when, so no reset of a node is predicted. */
+function reportFoundWithoutQuorum(next: Freshness, { watchedMs }: ClusterSnapshot, collector: EventCollector): void {
+  if (watchedMs - next.since < foundFaultAfterMs) return
+
+  next.isLossReported = true
+  collector.report('quorum.lost', '', { cause: foundCause })
 }
 
 const formatLossTime = ({ lostAt }: Freshness): string | undefined =>

@@ -1,6 +1,7 @@
 import type { EventKind } from '../../core/cluster-events.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
+import { foundCause, foundFaultAfterMs } from './found-faults.ts'
 import { type ClusterSnapshot, isMasterWorking } from './snapshot.ts'
 import type { NodeState, WatchState } from './state.ts'
 
@@ -37,6 +38,7 @@ export function compareNodes(
   const removedNames = nodes.keepOnly((name) => memberNames.has(name))
   for (const name of removedNames) collector.report('node.removed', name, { node: name })
 
+  const isFirstSight = Object.keys(before.nodes).length === 0
   for (const { name, online } of members) {
     const old = nodes.get(name)
     const haState = haStates ? haStates[name] : old?.ha
@@ -46,6 +48,9 @@ export function compareNodes(
     const node = old ? { ...old } : firstState({ isOnline, haState }, snapshot)
     if (haState !== undefined) node.ha = haState
     if (mode !== undefined) node.mode = mode
+
+    if (isFirstSight && !online) node.isFoundOffline = true
+    if (node.isFoundOffline) followFoundOffline(name, node, online, snapshot, collector)
 
     if (old) {
       if (old.isOnline && !isOnline) markOffline(name, node, snapshot, collector)
@@ -65,6 +70,22 @@ function firstState(
   // HA misses only nodes that were online before, unless the whole cluster is just starting.
   const isMissing = isMasterWorking(snapshot) && haState !== undefined && haState !== 'online'
   return { isOnline, wasOnline: isOnline || isMissing, since: snapshot.watchedMs }
+}
+
+/** Corosync alone decides here: HA takes a while to accept a node that has just started. */
+function followFoundOffline(
+  name: string,
+  node: NodeState,
+  isInCorosync: boolean,
+  { watchedMs }: ClusterSnapshot,
+  collector: EventCollector,
+): void {
+  const isDue = watchedMs - node.since >= foundFaultAfterMs
+  if (isInCorosync || isDue) delete node.isFoundOffline
+  if (isInCorosync || !isDue) return
+
+  node.wasOnline = true
+  collector.report('node.lost', name, { node: name, cause: foundCause })
 }
 
 /** After a loss of quorum or of all connections, any node may have been off or reset since its beginning. */

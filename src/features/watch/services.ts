@@ -2,6 +2,7 @@ import type { EventKind } from '../../core/cluster-events.ts'
 import type { ManagedService } from '../../proxmox/port.ts'
 import { type Draft, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
+import { foundCause } from './found-faults.ts'
 import { explainNodeChange, type ServiceChange, sourceOf } from './node-changes.ts'
 import { inferFencing, plannedFlag } from './nodes.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
@@ -28,7 +29,7 @@ export const keepServices = ({ services }: WatchState): ComparedServices => ({
 /**
  * Reports what happened to guests under HA: recovered, moved, failed, frozen, without a target, removed while HA still
  * had to do something. Reads the manager's status, whose entries are all of the same moment, unlike the list of
- * `/cluster/ha/status/current`. A guest that is new under HA is not reported.
+ * `/cluster/ha/status/current`. A guest that is new under HA is reported only if HA has given it up.
  */
 export function compareServices(
   before: WatchState,
@@ -45,8 +46,9 @@ export function compareServices(
     const now = current[sid]!
     let service = services.get(sid)
     if (!service) {
-      service = firstState(now, snapshot)
+      service = newService(now, snapshot)
       services.set(sid, service)
+      if (now.state === 'error') collector.report('guest.error', sid, { guest: sid, node: now.node, cause: foundCause })
     } else if (!isUnchanged(service, now)) {
       service = compareService({ sid, old: service, now, before, snapshot, nodes }, collector)
       services.set(sid, service)
@@ -74,13 +76,6 @@ const noTargetSnapshots = 2
 
 function newService({ node, state, target }: ManagedService, { watchedMs }: ClusterSnapshot): ServiceState {
   return { node, state, target, since: watchedMs }
-}
-
-/** A guest that has no target when watching begins counts as reported. */
-function firstState(now: ManagedService, snapshot: ClusterSnapshot): ServiceState {
-  const service = newService(now, snapshot)
-  if (now.state === 'recovery') service.noTargetCount = noTargetSnapshots
-  return service
 }
 
 function compareService(change: ServiceChange, collector: EventCollector): ServiceState {

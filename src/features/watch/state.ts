@@ -95,6 +95,8 @@ export interface NodeState {
   planned?: true
   /** Fencing was reported since it went offline. */
   isFencingReported?: true
+  /** It was offline when watching began, and that is not reported yet. */
+  isFoundOffline?: true
   lrmDeadSince?: number
   isLrmReported?: true
 }

@@ -72,6 +72,35 @@ const task = (more: Partial<Task>): Task => ({
   ...more,
 })
 
+describe('faults that are there when watching begins', () => {
+  const withOnline = (online: string[], quorate: boolean): Answers => ({
+    manager: { quorate },
+    status: { cluster: { name: 'main', quorate }, members: membersOf((name) => online.includes(name)) },
+  })
+
+  test('lost quorum is reported once, and then the node that is still offline', () => {
+    const { poll } = watch()
+    expect(poll(withOnline(['pve1'], false), 6)).toMatchObject([{ kind: 'quorum.lost', cause: 'found' }])
+    expect(poll(withOnline(['pve1', 'pve2'], true), 6)).toMatchObject([
+      { kind: 'quorum.back' },
+      { kind: 'node.lost', node: 'pve3', cause: 'found' },
+    ])
+    expect(poll()).toMatchObject([{ kind: 'node.back', node: 'pve3' }])
+  })
+
+  test.each([true, false])('a node that is just returning is not reported (quorum: %s)', (quorate) => {
+    const { poll } = watch()
+    expect([...poll(withOnline(['pve1', 'pve2'], quorate), 2), ...poll({}, 5)]).toEqual([])
+  })
+
+  test.each([
+    ['error', 'guest.error'],
+    ['recovery', 'guest.no-target'],
+  ])('a guest in the HA state "%s" is reported once', (state, kind) => {
+    expect(watch().poll(withGuest(state), 6)).toMatchObject([{ kind, guest: 'vm:100' }])
+  })
+})
+
 describe('wrong answers', () => {
   test('a clock that jumps, ours or that of Proxmox, causes no event', () => {
     const { poll } = watch()

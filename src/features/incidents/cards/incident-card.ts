@@ -52,6 +52,14 @@ export const eventCard = (event: IncidentEvent, reader: Reader): Message => ({
   ...eventOf({ ...event, severity: 'info' }),
 })
 
+/** An event that a job has announced. A join takes the quorum away for seconds, which must not read like a failure. */
+export function expectedEventCard(event: IncidentEvent, reader: Reader): Message {
+  const card = eventCard(event, reader)
+  const { expected } = reader.words.incidents
+  const template = (expected as Record<string, string>)[event.kind]
+  return template === undefined ? card : { ...card, title: fill(template, { cluster: event.cluster }) }
+}
+
 /** What and on what: `Node pve1 offline: 1 VM affected, 1 recovered`. */
 export function incidentTitle(incident: Incident, reader: Reader): string {
   const { more } = reader.words.incidents
