@@ -84,6 +84,7 @@ export default defineCommand({
         needsAgent: 'unknown: no guest agent answers',
         console: 'Console',
         open: 'Open in Proxmox, then "Console"',
+        noConsole: 'none in a simulation. In a real Proxmox: select the guest, then "Console"',
         picture: 'CPU, memory, disk and network of {guest} in the last 24 hours',
         pool: 'Pool',
       },
@@ -129,6 +130,7 @@ export default defineCommand({
         needsAgent: 'desconocida: no responde ningún guest agent',
         console: 'Consola',
         open: 'Abrir en Proxmox, luego «Console»',
+        noConsole: 'no hay en una simulación. En un Proxmox real: selecciona el guest, luego «Console»',
         picture: 'CPU, memoria, disco y red de {guest} en las últimas 24 horas',
         pool: 'Pool',
       },
@@ -231,7 +233,7 @@ function buildTitle({ say, services, asker }: Context, { guest, state }: GuestFa
 }
 
 function describeState(context: Context, facts: GuestFacts, details: Details): Field[] {
-  const { proxmox, say, services, asker } = context
+  const { say, services, asker } = context
   const words = services.words[asker.language]
   const { none, unknown } = words.say
   const { guest, state, config } = facts
@@ -255,9 +257,14 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
     ...optionalField(words.guests.expires, expiresAt && moment(expiresAt * 1000, asker)),
     ...optionalField(say('pending'), pendingLines?.join('\n')),
   ]
-  if (isRunning)
-    fields.push(asDetail({ name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) }))
+  if (isRunning) fields.push(asDetail(describeConsole(context, guest)))
   return fields
+}
+
+/** The simulator has the API of Proxmox but none of its pages, so a link would lead nowhere. */
+function describeConsole({ proxmox, say, services }: Context, guest: GuestRef): Field {
+  if (services.isSimulated) return { name: say('console'), value: say('noConsole') }
+  return { name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) }
 }
 
 function describeAddresses({ say, services, asker }: Context, guest: Guest, { addresses }: Details): string {
