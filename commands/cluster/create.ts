@@ -30,7 +30,7 @@ export default defineCommand({
       summary: 'Create a cluster on a host that is in none',
       args: {
         name: 'Up to 15 letters, digits and hyphens; it cannot be changed later',
-        first: 'First node. Default: the host that the endpoints in quorum.yaml lead to',
+        first: 'First node. Default: the host that Quorum is connected to',
         link0: "Address for the first corosync link. Default: the host's own address",
         link1: 'Address for a second link, if possible on another network',
       },
@@ -50,7 +50,7 @@ export default defineCommand({
           hint: 'cluster create {shorter} first:{first}',
         },
         'other-first': {
-          says: 'The endpoints of {cluster} in quorum.yaml lead to {here}, not to {first}, so Quorum could not see the new cluster.',
+          says: 'Quorum is connected to {here}, not to {first}, so it could not see the new cluster.',
           hint: 'cluster create {name} first:{here}',
         },
       },
@@ -59,7 +59,7 @@ export default defineCommand({
       summary: 'Crear un clúster en un equipo que no está en ninguno',
       args: {
         name: 'Hasta 15 letras, cifras y guiones; después no se puede cambiar',
-        first: 'Primer nodo. Por defecto: el equipo al que llevan los endpoints de quorum.yaml',
+        first: 'Primer nodo. Por defecto: el equipo al que está conectado Quorum',
         link0: 'Dirección para el primer enlace de corosync. Por defecto: la del equipo',
         link1: 'Dirección para un segundo enlace, si es posible en otra red',
       },
@@ -80,7 +80,7 @@ export default defineCommand({
           hint: 'cluster create {shorter} first:{first}',
         },
         'other-first': {
-          says: 'Los endpoints de {cluster} en quorum.yaml llevan a {here} y no a {first}, así que Quorum no podría ver el clúster nuevo.',
+          says: 'Quorum está conectado a {here} y no a {first}, así que no podría ver el clúster nuevo.',
           hint: 'cluster create {name} first:{here}',
         },
       },

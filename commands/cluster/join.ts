@@ -53,7 +53,7 @@ export default defineCommand({
     en: {
       summary: 'Join a host to the cluster',
       args: {
-        host: 'Its address, such as 10.0.0.4, or its name under `hosts:` in quorum.yaml',
+        host: 'Its address, such as 10.0.0.4, or the name of a host that `cluster info` lists',
         ...forEachLink(
           (number) => `Address for link ${number}, if the cluster has it. Default: its address in that network`,
         ),
@@ -95,7 +95,7 @@ export default defineCommand({
     es: {
       summary: 'Unir un equipo al clúster',
       args: {
-        host: 'Su dirección, como 10.0.0.4, o su nombre bajo `hosts:` en quorum.yaml',
+        host: 'Su dirección, como 10.0.0.4, o el nombre de un equipo que muestra `cluster info`',
         ...forEachLink(
           (number) =>
             `Dirección para el enlace ${number}, si el clúster lo tiene. Por defecto: la que tiene en esa red`,

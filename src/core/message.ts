@@ -40,6 +40,15 @@ export function forPeople(message: Message): Message {
   return { ...rest, ...abridged }
 }
 
+/** Changes the text, the value of each field and each cell of the table. */
+export function rewriteParts({ text, fields, table }: Abridged, rewrite: (text: string) => string): Abridged {
+  const parts: Abridged = {}
+  if (text !== undefined) parts.text = rewrite(text)
+  if (fields) parts.fields = fields.map((field) => ({ ...field, value: rewrite(field.value) }))
+  if (table) parts.table = { ...table, rows: table.rows.map((row) => row.map((cell) => rewrite(cell))) }
+  return parts
+}
+
 /** Both are plain text, so a name never becomes a mention. */
 export interface Requested {
   /** The person's name. */

@@ -51,7 +51,7 @@ export function setupOf(scenario: Scenario, ips: readonly string[] = []): Scenar
   }
 }
 
-const isClustered = (scenario: Scenario): boolean => ['cluster', 'odd', 'ceph'].includes(scenario)
+export const isClustered = (scenario: Scenario): boolean => ['cluster', 'odd', 'ceph'].includes(scenario)
 
 const HOUR_SECONDS = 3600
 

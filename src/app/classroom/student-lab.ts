@@ -19,6 +19,7 @@ import { type LabState, labState } from '../../simulator/lab-state.ts'
 import { isIdle, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
 import { readHistory, recordHistory } from './cluster-history.ts'
+import { nameReadyMadeCluster, withClusterIdentity } from './cluster-identity.ts'
 import { deleteInstallation, type Host, type Installation, startInstallation } from './installation.ts'
 import { changeHardware, switchesOf } from './run-step.ts'
 import { StepFailed, startSimulation } from './simulation.ts'
@@ -47,7 +48,13 @@ export class StudentLab {
     this.#files = files
     this.#record = record
     this.offeredLines = new OfferedLines(host.services.catalogue)
-    this.#outbox = new StudentOutbox(record, host.runtime, ({ message }) => this.offeredLines.addTexts(message))
+    this.#outbox = new StudentOutbox(
+      record,
+      host.runtime,
+      ({ message }) => this.offeredLines.addTexts(message),
+      // A notice about a damaged cluster is sent before any runs.
+      (message) => (this.#sim ? withClusterIdentity(message, this.#sim) : message),
+    )
     this.student = this.#createStudent()
   }
 
@@ -55,6 +62,7 @@ export class StudentLab {
     const lab = new StudentLab(host, files, record)
     lab.#sim = await lab.#loadCluster()
     lab.#clusterId = record.clusterId
+    nameReadyMadeCluster(lab.#sim, record.startingState)
     recordHistory(lab.#sim.cluster)
 
     try {

@@ -22,7 +22,7 @@ export const blueprintEn = {
   difference: '{name} {is}, not {to}',
   reasons: {
     'other-cluster': 'the node is already in cluster {is}',
-    'other-first': 'the endpoints in quorum.yaml lead to {here}, not to {first}',
+    'other-first': 'Quorum is connected to {here}, not to {first}',
     'no-link': '{first} has no address in {network} for {link}. Its addresses: {addresses}',
     'no-host': '{host} is missing under `hosts:` in quorum.yaml',
     'no-array': '{base} needs the iSCSI storage {array}, which must come before it in the blueprint',
@@ -124,7 +124,7 @@ export const blueprintEs: Same<typeof blueprintEn> = {
   difference: '{name} {is}, no {to}',
   reasons: {
     'other-cluster': 'el nodo ya está en el clúster {is}',
-    'other-first': 'los endpoints de quorum.yaml llevan a {here}, no a {first}',
+    'other-first': 'Quorum está conectado a {here}, no a {first}',
     'no-link': '{first} no tiene una dirección en {network} para {link}. Sus direcciones: {addresses}',
     'no-host': '{host} falta bajo `hosts:` en quorum.yaml',
     'no-array': '{base} necesita el almacenamiento iSCSI {array}, que debe ir antes en el plano',

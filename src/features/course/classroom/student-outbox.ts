@@ -1,28 +1,35 @@
 import type { Card } from '../../../core/cards/outbox.ts'
+import type { Message } from '../../../core/message.ts'
 import { BullOutbox } from '../../../engine/messaging/outbox.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import type { Seal } from '../../../engine/store/seal.ts'
 import { conversationOf } from './conversation.ts'
 import { languageOf, type StudentRecord } from './student-files.ts'
+import { wordForStudent } from './student-wording.ts'
 
 /** The only way out of a student's lab. Whomever a card is addressed to, it reaches that student and nobody else. */
 export class StudentOutbox extends BullOutbox {
   readonly #student: StudentRecord
   readonly #observe: (card: Card) => void
+  readonly #present: (message: Message) => Message
 
   constructor(
     student: StudentRecord,
     { queueRedis, prefix, seal }: { queueRedis: Redis; prefix: string; seal: Seal },
     observe: (card: Card) => void,
+    present: (message: Message) => Message,
   ) {
     super(queueRedis, prefix, seal)
     this.#student = student
     this.#observe = observe
+    this.#present = present
   }
 
   override put({ onlyTo, origin, ...card }: Card): Promise<boolean> {
     const student = this.#student.identity
-    const readdressed = { language: languageOf(this.#student), ...card, target: conversationOf(student), student }
+    const language = card.language ?? languageOf(this.#student)
+    const message = this.#present(wordForStudent(card.message, language))
+    const readdressed = { ...card, language, message, target: conversationOf(student), student }
     this.#observe(readdressed)
     return super.put(isAnswerToCommand(card) ? withoutThread(readdressed) : readdressed)
   }
