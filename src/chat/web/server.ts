@@ -37,7 +37,9 @@ export function webChat(ports: WebPorts): Hono<Signed> {
   app.notFound((c) => answerError(new ApiFault('not-found'), c, ports))
 
   app.use((c, next) => guard(c, publicUrl, next))
-  app.use(bodyLimit({ maxSize: maxBodyBytes, onError: refuseLargeBody }))
+  // Looking for a body builds a whole `Request`, which costs more than the rest of a GET. No route reads the body of one.
+  const limitBody = bodyLimit({ maxSize: maxBodyBytes, onError: refuseLargeBody })
+  app.use((c, next) => (c.req.method === 'GET' ? next() : limitBody(c, next)))
   if (signIn === 'link') requireSignIn(app, ports)
 
   app.get('/api/me', (c) => c.json({ signIn, ...c.get('session') }))
