@@ -1,5 +1,6 @@
 import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import type { Duplex } from 'node:stream'
 import { z } from 'zod'
 
 /** A node as another, trusted member of the cluster has described it. */
@@ -77,6 +78,11 @@ export class KnownNodes {
   /** The certificate that a member must show at an endpoint that the configuration does not name. */
   fingerprintAt(origin: string): string | undefined {
     return this.#members.find((member) => member.origin === origin)?.fingerprint
+  }
+
+  /** A connection that stays within this process. Only the simulated nodes of a student have one. */
+  connectInProcess(_origin: string): Duplex | undefined {
+    return undefined
   }
 
   /** Remembers which node answers at an endpoint. */

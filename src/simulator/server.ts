@@ -8,6 +8,7 @@ import { type Api, dispatch, identify } from './dispatch.ts'
 import { PveFault } from './fault.ts'
 import type { Credentials } from './login.ts'
 import { isRunning, type NodeCertificate, type SimNode } from './model.ts'
+import { openPipe } from './pipe.ts'
 import { connectTerminal } from './terminal/termproxy.ts'
 import { checkMethod, type Format, parseTarget, readParams, sendFault, sendReply } from './wire.ts'
 
@@ -23,6 +24,8 @@ export interface NodeServer {
   port: number
   /** Opens or closes the port as the node's power requires, and restarts for a new certificate, as pveproxy does. */
   update(): Promise<void>
+  /** Connects a client of this process without a socket. Undefined while the port is closed. */
+  connect(): Duplex | undefined
   close(): Promise<void>
 }
 
@@ -75,6 +78,7 @@ export async function startNodeServer(
       lastUpdate = lastUpdate.then(followNode)
       return lastUpdate
     },
+    connect: () => (server?.listening ? connectByPipe(server) : undefined),
     async close() {
       isClosed = true
       reservedAddresses.delete(`${host}:${port}`)
@@ -95,17 +99,27 @@ function makeServer(api: Api, node: () => SimNode): Server {
     (request, response) => void answer(api, node(), request, response),
   )
 
-  const sockets = new Set<Duplex>()
-  openSockets.set(server, sockets)
-  server.on('connection', (socket) => {
-    sockets.add(socket)
-    socket.on('close', () => sockets.delete(socket))
-  })
+  openSockets.set(server, new Set())
+  server.on('connection', (socket) => trackSocket(server, socket))
   server.on('upgrade', (request, socket, head) => void acceptWebSocket(api, node(), request, socket, head))
 
   // A client may end the connection during the handshake.
   server.on('tlsClientError', () => {})
   return server
+}
+
+function trackSocket(server: Server, socket: Duplex): void {
+  const sockets = openSockets.get(server)!
+  sockets.add(socket)
+  socket.on('close', () => sockets.delete(socket))
+}
+
+function connectByPipe(server: Server): Duplex {
+  const [clientEnd, serverEnd] = openPipe()
+  trackSocket(server, serverEnd)
+  // An HTTPS server begins to read HTTP with this event, which otherwise follows the handshake.
+  server.emit('secureConnection', serverEnd)
+  return clientEnd
 }
 
 const certificateChain = ({ certificate, config }: SimNode) => `${certificate.pem}${config.authority.pem}`

@@ -1,5 +1,6 @@
 /** Starts a simulated Proxmox cluster: nodes with HTTPS servers, and an API that controls power, network and time. */
 import { randomInt } from 'node:crypto'
+import type { Duplex } from 'node:stream'
 import { allRoutes } from './api.ts'
 import { runCeph } from './ceph/run.ts'
 import { createClock } from './clock.ts'
@@ -64,6 +65,8 @@ export interface RunningSim {
   cluster: SimCluster
   /** TCP ports that answer while a guest runs, to measure downtimes. */
   listeners: GuestListeners
+  /** Connects a client of this process to one of `endpoints` without a socket. Undefined while no node listens there. */
+  connect(endpoint: string): Duplex | undefined
   /** Restarts with a scenario. Addresses, secrets and authorities stay the same, running tasks end. */
   reset(scenario: Scenario): Promise<void>
   close(): Promise<void>
@@ -124,6 +127,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
     seed,
     cluster,
     listeners: new GuestListeners(cluster),
+    connect: (endpoint) => servers[running.endpoints.indexOf(endpoint)]?.connect(),
     reset: (nextScenario) => reset(cluster, servers, setupOf(nextScenario, ips), issueIdentities, secrets),
     async close() {
       await Promise.all([...servers.map((server) => server.close()), control.close()])

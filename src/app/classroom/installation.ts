@@ -5,6 +5,7 @@
 import { hkdfSync } from 'node:crypto'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Duplex } from 'node:stream'
 import { type Config, type Environment, loadConfig } from '../../config.ts'
 import { CardStage, stageOf } from '../../core/cards/outbox.ts'
 import type { DispatchServices } from '../../core/events.ts'
@@ -169,6 +170,11 @@ class SimulatedNodes extends KnownNodes {
     this.#sim = sim
     this.learn()
     sim.cluster.listeners.add(() => this.learn())
+  }
+
+  /** TLS handshakes with its own simulators would take a third of the processor time of a class. */
+  override connectInProcess(origin: string): Duplex | undefined {
+    return this.#sim.connect(origin)
   }
 
   override learn(): void {

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { type KnownNode, KnownNodes } from '../known-nodes.ts'
 import type { CallOptions } from '../port.ts'
 
@@ -145,6 +146,11 @@ export class Endpoints {
   /** The certificate that an endpoint must show that only the cluster has named. Undefined if it is no member (any more). */
   fingerprintAt(origin: string): string | undefined {
     return this.#nodes.fingerprintAt(origin)
+  }
+
+  /** Undefined for every node that is reached over the network. */
+  connectInProcess(origin: string): Duplex | undefined {
+    return this.#nodes.connectInProcess(origin)
   }
 
   /** Nodes that the cluster has named and that have no configured endpoint. */

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net'
 import { Agent, type buildConnector, WebSocket } from 'undici'
 import { LostJob } from '../../core/errors.ts'
 import {
@@ -126,6 +127,10 @@ function createConnector({ endpoints, tls, connectTimeoutMs }: TransportOptions)
   const learned = new Map<string, buildConnector.connector>()
   return (options, callback) => {
     const endpoint = `https://${options.host}`
+    const pipe = endpoints.connectInProcess(endpoint)
+    // undici needs only a stream, but expects it after this call has returned.
+    if (pipe) return queueMicrotask(() => callback(null, pipe as Socket))
+
     if (endpoints.isConfigured(endpoint)) return configured(options, callback)
 
     const fingerprint = endpoints.fingerprintAt(endpoint)
