@@ -93,11 +93,14 @@ export async function startNodeServer(
 const openSockets = new WeakMap<Server, Set<Duplex>>()
 
 function makeServer(api: Api, node: () => SimNode): Server {
-  const { certificate } = node()
   const server = createServer(
-    { key: certificate.key, cert: certificateChain(node()), keepAliveTimeout: IDLE_MS },
+    { keepAliveTimeout: IDLE_MS },
     (request, response) => void answer(api, node(), request, response),
   )
+
+  // Reading the key takes longer than the rest of a start, and a server that is reached only by pipes never needs it.
+  const identity = { key: node().certificate.key, cert: certificateChain(node()) }
+  server.prependOnceListener('connection', () => server.setSecureContext(identity))
 
   openSockets.set(server, new Set())
   server.on('connection', (socket) => trackSocket(server, socket))

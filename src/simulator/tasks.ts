@@ -231,9 +231,17 @@ function forgetOldTasks(node: SimNode) {
   if (oldest !== -1) node.tasks.splice(oldest, 1)
 }
 
+/** Making a format takes far longer than using it, and a migration writes dozens of lines. */
+const logFormats = new Map<string, Intl.DateTimeFormat>()
+
 /** `2026-11-22 21:12:10` in the time zone of the node. */
-export const logTime = ({ timezone }: Pick<SimNode, 'timezone'>, seconds: number) =>
-  new Date(seconds * 1000).toLocaleString('sv-SE', { timeZone: timezone === 'Etc/UTC' ? 'UTC' : timezone })
+export function logTime({ timezone }: Pick<SimNode, 'timezone'>, seconds: number): string {
+  const format =
+    logFormats.get(timezone) ??
+    new Intl.DateTimeFormat('sv-SE', { timeZone: timezone, dateStyle: 'short', timeStyle: 'medium' })
+  logFormats.set(timezone, format)
+  return format.format(seconds * 1000)
+}
 
 /** `00:01:05` */
 export const formatDuration = (seconds: number) => new Date(Math.round(seconds) * 1000).toISOString().slice(11, 19)
