@@ -78,7 +78,15 @@ export class EndedJobs {
   }
 }
 
-const dayOf = (ms: number) => new Date(ms).toISOString().slice(0, 10)
+/** Every request of the web chat asks for the names of a dozen days. */
+const dayNames = new Map<number, string>()
+
+function dayOf(ms: number): string {
+  const dayNumber = Math.floor(ms / dayMs)
+  const name = dayNames.get(dayNumber) ?? new Date(ms).toISOString().slice(0, 10)
+  dayNames.set(dayNumber, name)
+  return name
+}
 
 /** The text of a file from a byte position on. It is empty if the file does not exist. */
 function readFrom(path: string, position: number): string {
