@@ -75,7 +75,7 @@ export function reportBadSignatures({ audit, log }: Pick<Runtime, 'audit' | 'log
 }
 
 /** Ended jobs of all hosts, according to the audit trail. An entry that was changed is logged and recorded. */
-export function readEnds(runtime: Runtime, dataDir: string): AuditedJobEnds {
+export function readEnds(runtime: Runtime, dataDir: string, everyMs?: number): AuditedJobEnds {
   const { audit, log, report, actedJobs } = runtime
   return new AuditedJobEnds({
     trail: audit.trail,
@@ -83,6 +83,7 @@ export function readEnds(runtime: Runtime, dataDir: string): AuditedJobEnds {
     ended: new EndedJobs(dataDir, Date.now, 'told-ends'),
     acted: actedJobs,
     now: Date.now,
+    everyMs,
     broken(at) {
       log.error({ entry: at }, 'the audit trail does not go on from what was read of it: quorum audit verify')
       audit.log.append({ kind: 'forged', result: 'trail-broken' }).catch((error) => report(error, { entry: at }))

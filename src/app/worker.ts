@@ -1,6 +1,4 @@
-import { answerHostMeasurements } from '../cluster/nodes/host-looks.ts'
 import { MembershipFacts } from '../cluster/nodes/membership/membership-facts.ts'
-import { answerRootChecks } from '../cluster/nodes/root-access.ts'
 import { answerVolumeLists } from '../cluster/storage/volume-lists.ts'
 import type { Config, Environment } from '../config.ts'
 import type { DispatchServices } from '../core/events.ts'
@@ -15,7 +13,7 @@ import { RightsBoard } from '../features/doctor/rights-board.ts'
 import type { DrillServices } from '../features/drills/drills.ts'
 import { OutcomeUnknown, PveError } from '../proxmox/errors.ts'
 import { explainLine } from '../proxmox/explain.ts'
-import { TaskPoller } from '../proxmox/tasks/task-poller.ts'
+import { TaskPoller, type TaskPollerOptions } from '../proxmox/tasks/task-poller.ts'
 import { keepAudit, readEnds } from './audit.ts'
 import { keepNodesKnown, openReaders, openWriters } from './clusters.ts'
 import { reportRights } from './doctor.ts'
@@ -28,17 +26,16 @@ import { startOncall } from './oncall.ts'
 import { openJobService, openRuntime, openSecrets, type Runtime, words } from './runtime.ts'
 import { startWatchers } from './watch.ts'
 import { openAccess } from './worker/access.ts'
-import { createRootChecker } from './worker/check-root.ts'
 import { waitForClosing } from './worker/closing.ts'
 import { startScheduleManager } from './worker/drill-schedules.ts'
 import { startExpiryChecks } from './worker/expiries.ts'
 import { startHandovers } from './worker/handovers.ts'
 import { startBriefs, startHealthChecks } from './worker/health.ts'
 import { startIncidentUpdaters, startVerdictPosters } from './worker/incidents.ts'
-import { createHostMeasurer } from './worker/measure-hosts.ts'
 import { openPlanning } from './worker/planning.ts'
 import { watchForReturnedNodes } from './worker/returned-nodes.ts'
 import { openRoot } from './worker/root.ts'
+import { RootAnswers } from './worker/root-answers.ts'
 import { startUpsMonitors } from './worker/ups.ts'
 
 interface WorkerOptions {
@@ -106,26 +103,37 @@ interface RunningWorker {
   close(): Promise<void>
 }
 
+interface WorkerParts {
+  writers: Writers
+  secrets: Secrets
+  /** No other process works on its store, as for a student. It then looks less often for what others may have left there. */
+  isAlone?: boolean
+}
+
+/** The pause of a worker that is alone, in those loops that have nothing to do. */
+const restMsAlone = 5000
+
 /** Runs jobs and watches the clusters, but calls nobody. The caller closes the runtime. */
-export async function runWorker(
-  runtime: Runtime,
-  options: WorkerOptions & { writers: Writers; secrets: Secrets },
-): Promise<RunningWorker> {
+export async function runWorker(runtime: Runtime, options: WorkerOptions & WorkerParts): Promise<RunningWorker> {
   const { config, writers } = options
   const lab = options.lab === true
   const jobService = openJobService(runtime, writers)
-  const tasks = startTaskPollers(runtime, writers, options.tempo)
+  const restMs = options.isAlone ? restMsAlone : undefined
+  const tasks = startTaskPollers(runtime, writers, { tempo: options.tempo, restMs })
   const access = openAccess(runtime)
   const root = options.root ? openRoot(config, runtime.nodes, writers) : undefined
-  const rootAnswers = root && answerRootQuestions(runtime, root, writers)
+  const rootAnswers = root && new RootAnswers(runtime, root, writers)
+  if (!options.isAlone) rootAnswers?.start()
 
-  const auditedEnds = readEnds(runtime, options.environment.dataDir)
+  const auditedEnds = readEnds(runtime, options.environment.dataDir, restMs)
   // No job may start before the ended ones are known, or it could run twice.
   await auditedEnds.catchUp()
 
   const schedules = openDrillSchedules(runtime)
   const drills = openDrills(runtime, schedules, { ...options.environment, lab })
   const planning = openPlanning(runtime, { ...options, jobs: jobService, schedules, ends: auditedEnds, writers })
+  if (options.isAlone) rootAnswers?.startWithFirstQuestionOf(planning.services)
+
   const expiries = startExpiryChecks(runtime, planning.services)
   const briefs = startBriefs(runtime, planning.services)
   const stopStartOffers = watchForReturnedNodes(runtime, planning.services)
@@ -174,7 +182,7 @@ export async function runWorker(
   })
 
   const readers = openReaders(runtime)
-  const incidentUpdaters = startIncidentUpdaters(runtime, readers, lab, options.environment.labControl)
+  const incidentUpdaters = startIncidentUpdaters(runtime, readers, lab, { ...options.environment, restMs })
   const verdictPosters = startVerdictPosters(runtime, readers, lab)
   const watchers = startWatchers(runtime, config, readers)
   const scheduleManager = startScheduleManager(runtime, {
@@ -226,7 +234,7 @@ const queueAccess = (runtime: Runtime) => ({ ...runtime, redis: runtime.queueRed
 function startTaskPollers(
   runtime: Runtime,
   writers: Writers,
-  tempo: number | undefined,
+  pace: Pick<TaskPollerOptions, 'tempo' | 'restMs'>,
 ): { boards: Map<string, RedisTaskBoard>; stop(): Promise<unknown> } {
   const { queueRedis: redis, subscriber, prefix, seal } = runtime
   const boards = new Map<string, RedisTaskBoard>()
@@ -240,7 +248,7 @@ function startTaskPollers(
       proxmox: writers.get(cluster),
       board,
       clock: { now: Date.now, wait: pause },
-      tempo,
+      ...pace,
       onError: (error) => runtime.log.warn({ cluster, error: String(error) }, 'task poller'),
     })
     poller.start()
@@ -248,24 +256,4 @@ function startTaskPollers(
   }
 
   return { boards, stop: () => Promise.all(pollers.map((poller) => poller.stop())) }
-}
-
-/** The bot has no root password, so it asks a root worker to measure hosts and to test logins. */
-function answerRootQuestions(
-  runtime: Runtime,
-  root: ReturnType<typeof openRoot>,
-  writers: Writers,
-): { close(): Promise<void> } {
-  const queues = queueAccess(runtime)
-  const measurements = answerHostMeasurements({ ...queues, look: createHostMeasurer(root, writers) })
-  const loginChecks = answerRootChecks(queues, createRootChecker(root, writers), (error) =>
-    runtime.log.warn({ error: error.message }, 'root checks'),
-  )
-
-  return {
-    async close() {
-      await measurements.close()
-      await loginChecks.close()
-    },
-  }
 }

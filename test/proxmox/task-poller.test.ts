@@ -417,6 +417,23 @@ describe('requests', () => {
     await poller.stop()
   })
 
+  test('rest while there is no task, and follow a new one at once and then each second', async () => {
+    let readCount = 0
+    board.lead = async () => ++readCount > 0
+    poller = new TaskPoller({ proxmox: cluster, board, clock, restMs: 5_000 })
+    poller.start()
+    await settle()
+    for (let i = 0; i < 4; i++) await clock.advance(1_000)
+    expect(readCount).toBe(1)
+
+    board.track(cluster.add('pve1').upid)
+    await settle()
+    expect(counts('list')).toBe(1)
+    await clock.advance(1_000)
+    expect(counts('list')).toBe(2)
+    await poller.stop()
+  })
+
   test('go on after the board has failed', async () => {
     const errors: unknown[] = []
     poller = new TaskPoller({ proxmox: cluster, board, clock, onError: (error) => errors.push(error) })

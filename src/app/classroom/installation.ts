@@ -74,7 +74,7 @@ export async function startInstallation(options: Options): Promise<Installation>
   const runtime = createStudentRuntime(options, config, environment)
 
   const parts = { config, environment, writers: openWriters(runtime), secrets: practiceSecrets(outbox) }
-  const worker = await runWorker(runtime, { ...parts, root: true, lab: true }).catch(async (error) => {
+  const worker = await runWorker(runtime, { ...parts, root: true, lab: true, isAlone: true }).catch(async (error) => {
     await runtime.close()
     throw error
   })

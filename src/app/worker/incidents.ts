@@ -23,7 +23,7 @@ export function startIncidentUpdaters(
   runtime: Runtime,
   clusters: { get(name: string): Proxmox },
   lab: boolean,
-  labControl?: string,
+  { labControl, restMs }: { labControl?: string | undefined; restMs?: number | undefined } = {},
 ): { stop(): Promise<void> }[] {
   const { store, posts } = openIncidents(runtime, lab)
   const { config, seal, outbox, log, expectations, access } = runtime
@@ -41,6 +41,7 @@ export function startIncidentUpdaters(
       store,
       events,
       pollMs,
+      restMs,
       severities: config.oncall.severity,
       outbox,
       posts: posts(cluster),

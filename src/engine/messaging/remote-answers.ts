@@ -60,21 +60,17 @@ export function answerQuestions<Q, A>(
   return { close: () => worker.close(true) }
 }
 
+const questionOptions = { removeOnComplete: true, removeOnFail: true, attempts: 3, backoff: 500 }
+
 /** Asks another process, or uses its last answer while that is fresh. */
 export class RemoteAnswers<Q, A> {
   readonly #topic: Topic
   readonly #installation: Installation
-  readonly #queue: Queue<Asked<Q>>
+  #queue: Queue<Asked<Q>> | undefined
 
   constructor(topic: Topic, installation: Installation) {
     this.#topic = topic
     this.#installation = installation
-    this.#queue = openQueue(topic.queue, installation, {
-      removeOnComplete: true,
-      removeOnFail: true,
-      attempts: 3,
-      backoff: 500,
-    })
   }
 
   /** Undefined when no process has answered in time. */
@@ -82,6 +78,9 @@ export class RemoteAnswers<Q, A> {
     const key = answerKey(this.#topic, this.#installation, question)
     const known = await this.#read(key)
     if (known) return known.answer
+
+    // Many processes never ask, so the queue is opened with the first question.
+    this.#queue ??= openQueue(this.#topic.queue, this.#installation, questionOptions)
 
     // The same question of several processes is answered once.
     await this.#queue.add('ask', { question }, { deduplication: { id: key } })
@@ -104,5 +103,5 @@ export class RemoteAnswers<Q, A> {
     return found && now() - found.at < this.#topic.freshMs ? found : undefined
   }
 
-  close = (): Promise<void> => this.#queue.close()
+  close = async (): Promise<void> => this.#queue?.close()
 }

@@ -164,6 +164,8 @@ export class IncidentStore {
   /** See `Incidents.changed`. */
   async changed(after: number, most: number): Promise<{ seq: number; incidents: Incident[] }> {
     const newest = Number((await this.#redis.get(this.#key('seq'))) ?? 0)
+    if (newest === after) return { seq: after, incidents: [] }
+
     // Redis lost its data and counts from the beginning again.
     const from = newest < after ? 0 : after
     const rows = await this.#redis.zrangebyscore(this.#key('order'), `(${from}`, '+inf', 'WITHSCORES', 'LIMIT', 0, most)

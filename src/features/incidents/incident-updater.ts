@@ -24,6 +24,8 @@ interface Options {
   events: Pick<EventLog, 'read' | 'wait' | 'loadState' | 'lastPolledAt' | 'view'>
   /** How often the watcher polls. */
   pollMs: number
+  /** While no incident is open or expected, the stored ones are read only this often. @default each second */
+  restMs?: number | undefined
   severities: Severities
   outbox: Outbox
   posts: readonly Post[]
@@ -75,6 +77,7 @@ export class IncidentUpdater {
   readonly #damagedIds = new Set<string>()
   /** `refresh` reads the incidents every second anyway, which saves the loop of diagnoses doing so too. */
   #hasUndiagnosedFaults = false
+  #restsUntilMs = 0
   #done: Promise<unknown> | undefined
 
   constructor(options: Options) {
@@ -92,6 +95,9 @@ export class IncidentUpdater {
       await events.wait(cursor, signal)
       if (!signal.aborted) await this.processEvents()
     }
+    const refreshUnlessResting = async (): Promise<void> => {
+      if (performance.now() >= this.#restsUntilMs) await this.refresh()
+    }
     const readStartBlockers = async (): Promise<void> =>
       this.#options.startBlockers?.refresh(this.#options.now(), signal)
     const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
@@ -102,7 +108,7 @@ export class IncidentUpdater {
       repeat(readWakeAddresses, { everyMs: wakeAddressesEveryMs, signal, onError: () => {} }),
       repeat(processNext, { everyMs: pauseBetweenEventsMs, signal, onError: this.#logError }),
       repeat(() => this.diagnoseFaults(), { everyMs: refreshEveryMs, signal, onError: this.#logError }),
-      repeat(() => this.refresh(), { everyMs: refreshEveryMs, signal, onError: this.#logError }),
+      repeat(refreshUnlessResting, { everyMs: refreshEveryMs, signal, onError: this.#logError }),
     ])
     return this
   }
@@ -245,7 +251,10 @@ export class IncidentUpdater {
 
   /** Changes that need no event: expired acknowledgements, guests that run again, outdated data. Posts what was not shown. */
   async refresh(): Promise<void> {
-    const { store, cluster, windows, incidentNow } = this.#options
+    const { store, cluster, windows, incidentNow, restMs = 0 } = this.#options
+
+    // The rest begins before anything is read, so that a change that is stored meanwhile ends it.
+    this.#restsUntilMs = performance.now() + restMs
 
     // An expected problem that lasts too long becomes an incident without another event.
     const { pending } = await store.readPosition(cluster)
@@ -253,6 +262,7 @@ export class IncidentUpdater {
 
     const recent = await this.#readRecent()
     const open = recent.filter(({ state }) => state !== 'resolved')
+    if (open.length > 0 || pending.length > 0) this.#restsUntilMs = 0
     this.#hasUndiagnosedFaults = open.some((incident) => listUndiagnosed(incident, incidentNow()).length > 0)
 
     // One incident that fails must not stop the others, so the first error is thrown at the end.
@@ -296,6 +306,7 @@ export class IncidentUpdater {
     const { store, cluster } = this.#options
     const changes = after.map((changed) => ({ before: before.find(({ id }) => id === changed.id), after: changed }))
     const isStored = await store.commit(cluster, changes, read)
+    this.#restsUntilMs = 0
     if (!isStored) return 'other-worker-was-faster'
 
     // `refresh` posts a card again that fails here.

@@ -36,6 +36,8 @@ export interface TaskPollerOptions {
   clock: PollerClock
   /** For tests on a fast simulator: rounds per second. Time limits stay. @default 1 */
   tempo?: number | undefined
+  /** A further pause after a round without any task. A new task ends it. @default 0 */
+  restMs?: number | undefined
   /** Errors of the board, and bugs. Errors of Proxmox are part of the task states. */
   onError?: (error: unknown) => void
 }
@@ -112,15 +114,18 @@ export class TaskPoller {
 
   async #rounds(stop: AbortSignal): Promise<void> {
     let isIdle = false
-    const { board, clock, onError, tempo = 1 } = this.#options
+    let hasNewTask = false
+    const { board, clock, onError, tempo = 1, restMs = 0 } = this.#options
     let pause = new AbortController()
     stop.addEventListener('abort', () => pause.abort(), { once: true })
     const unsubscribe = board.onTracked(() => {
+      hasNewTask = true
       if (isIdle) pause.abort()
     })
     while (!stop.aborted) {
       pause = new AbortController()
       isIdle = false
+      hasNewTask = false
       // Not awaited: a node that answers slowly must not delay the tasks of the others.
       void this.#round(() => clock.wait(roundMs / tempo / 2, stop)).then(
         (requests) => {
@@ -129,6 +134,9 @@ export class TaskPoller {
         (error) => onError?.(error),
       )
       await clock.wait(roundMs / tempo, pause.signal)
+
+      const mayRest = restMs > 0 && isIdle && !hasNewTask && this.#tasks.size === 0
+      if (mayRest) await clock.wait(restMs, pause.signal)
     }
     unsubscribe()
   }

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { words } from '../../../src/app/runtime.ts'
 import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.ts'
 import { Access } from '../../../src/core/roles.ts'
@@ -11,6 +11,7 @@ import { IncidentUpdater } from '../../../src/features/incidents/incident-update
 import { severityOf } from '../../../src/features/incidents/severity.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
+import { until } from '../../until.ts'
 import { Installation, killedRedis } from './installation.ts'
 
 let testRedis: TestRedis
@@ -51,7 +52,7 @@ class WatchedInstallation extends Installation {
     expect(await this.log.append(lease!, await this.log.loadState(), {}, all)).toBeDefined()
   }
 
-  process(redis?: Redis) {
+  process(redis?: Redis, restMs?: number) {
     const services = this.openProcess(redis)
     const updater = new IncidentUpdater({
       ...services,
@@ -65,6 +66,7 @@ class WatchedInstallation extends Installation {
       windows: async () => [],
       readCluster: async () => ({ isQuorate: true, isSplit: false, nodes: [], guests: this.guests }),
       pollMs: 2000,
+      restMs,
       incidentNow: services.now,
     })
     return { ...services, updater }
@@ -95,6 +97,20 @@ async function startWithFailedNode() {
 }
 
 const win11: ObservedGuest = { guest: 'vm:100', name: 'Win11', node: 'pve1', running: true, haState: 'started' }
+
+test('a worker that rests while nothing is open keeps a new incident up to date', async () => {
+  const installation = new WatchedInstallation()
+  const { updater } = installation.process(undefined, 3600_000)
+  const refreshes = vi.spyOn(updater, 'refresh').mock.settledResults
+  updater.start()
+  await until(() => refreshes[0]?.type === 'fulfilled', 'the first refresh')
+
+  await installation.report(failover[0]!)
+
+  await until(() => refreshes.length >= 3, 'further refreshes')
+  await updater.stop()
+  expect(Object.values(await installation.shownCards())).toContain('failed Node pve1 offline')
+})
 
 test('an incident has a card in every channel of its cluster, in its language, with a line for each event', async () => {
   const installation = new WatchedInstallation()

@@ -1,0 +1,53 @@
+/** The bot has no root password, so it asks a root worker to measure hosts and to test logins. */
+import { answerHostMeasurements } from '../../cluster/nodes/host-looks.ts'
+import { answerRootChecks } from '../../cluster/nodes/root-access.ts'
+import type { DispatchServices } from '../../core/events.ts'
+import type { RootAccess } from '../../proxmox/port.ts'
+import type { openWriters } from '../clusters.ts'
+import type { Runtime } from '../runtime.ts'
+import { createRootChecker } from './check-root.ts'
+import { createHostMeasurer } from './measure-hosts.ts'
+
+type Writers = ReturnType<typeof openWriters>
+
+export class RootAnswers {
+  readonly #runtime: Runtime
+  readonly #root: RootAccess
+  readonly #writers: Writers
+  #workers: { close(): Promise<void> }[] | undefined
+
+  constructor(runtime: Runtime, root: RootAccess, writers: Writers) {
+    this.#runtime = runtime
+    this.#root = root
+    this.#writers = writers
+  }
+
+  /** Does nothing the second time, or after `close`. */
+  start(): void {
+    const queues = { ...this.#runtime, redis: this.#runtime.queueRedis, now: Date.now }
+    const warn = (error: Error): void => queues.log.warn({ error: error.message }, 'root checks')
+
+    this.#workers ??= [
+      answerHostMeasurements({ ...queues, look: createHostMeasurer(this.#root, this.#writers) }),
+      answerRootChecks(queues, createRootChecker(this.#root, this.#writers), warn),
+    ]
+  }
+
+  /** Each queue costs a connection and regular checks. Where only these services ask, it is served from their first question on. */
+  startWithFirstQuestionOf(services: DispatchServices): void {
+    const { measureHosts, checkRootAccess } = services
+    services.measureHosts = (...question) => {
+      this.start()
+      return measureHosts(...question)
+    }
+    services.checkRootAccess = (...question) => {
+      this.start()
+      return checkRootAccess(...question)
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#workers ??= []
+    for (const worker of this.#workers) await worker.close()
+  }
+}
