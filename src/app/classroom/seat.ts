@@ -5,8 +5,14 @@ import type { StudentLab } from './student-lab.ts'
 
 const stopAfterIdleMs = 30 * 60_000
 
-/** Labs start one after the other, so that answers get through while a whole class changes its lesson. */
-const labStarts = new SerialQueue()
+/**
+ * Only a few labs start at a time, so that answers get through while a whole class changes its lesson. One at a time would be
+ * too few: a start needs hundreds of turns of the event loop, and in each it waits for all other work.
+ */
+const labStarts = [new SerialQueue(), new SerialQueue(), new SerialQueue()]
+
+const shortestQueue = (queues: SerialQueue[]): SerialQueue =>
+  queues.reduce((shortest, queue) => (queue.waitingCount < shortest.waitingCount ? queue : shortest))
 
 /** A student's place in the class. It starts their lab when it is needed, and does one thing at a time, whatever the number of tabs. */
 export class Seat {
@@ -44,11 +50,15 @@ export class Seat {
   }
 
   /** Saves a running cluster, and stops one that nobody has used for a while. */
-  maintain(nowMs: number): Promise<void> {
-    return this.queue.run(async () => {
+  async maintain(nowMs: number): Promise<void> {
+    let saving: Promise<void> | undefined
+    await this.queue.run(async () => {
       if (nowMs - this.#usedAtMs > stopAfterIdleMs) await this.#stop()
-      else await this.#lab?.saveIfIdle()
+      else saving = this.#lab?.saveIfIdle()
     })
+
+    // The disk is awaited outside the queue, so that the student's next line does not wait for it.
+    await saving
   }
 
   close(): Promise<void> {
@@ -71,7 +81,7 @@ export class Seat {
 
     // The simulator is loaded with the first student.
     const { StudentLab } = await import('./student-lab.ts')
-    this.#lab ??= await labStarts.run(() => StudentLab.start(this.#host, this.#files, this.record))
+    this.#lab ??= await shortestQueue(labStarts).run(() => StudentLab.start(this.#host, this.#files, this.record))
     return this.#lab
   }
 

@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8'
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { ChangePlan } from '../../core/command.ts'
 import type { DispatchServices } from '../../core/events.ts'
@@ -7,6 +8,7 @@ import type { Preferences } from '../../core/services.ts'
 import { addActiveTime, addGivenLine } from '../../features/course/classroom/effort.ts'
 import { type NoticeCode, notice } from '../../features/course/classroom/notices.ts'
 import { OfferedLines } from '../../features/course/classroom/offered-lines.ts'
+import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
 import { practiceCluster, type Student } from '../../features/course/classroom/student.ts'
 import {
   languageOf,
@@ -35,6 +37,7 @@ export class StudentLab {
   readonly #files: StudentFiles
   readonly #record: StudentRecord
   readonly #outbox: StudentOutbox
+  readonly #clusterWrites = new SerialQueue()
   readonly offeredLines: OfferedLines
   readonly student: Student
   #lastLineAtMs = Date.now()
@@ -59,6 +62,9 @@ export class StudentLab {
   }
 
   static async start(host: Host, files: StudentFiles, record: StudentRecord): Promise<StudentLab> {
+    // The tight limit of `runUntilSignal` would make a class collect its whole heap every few seconds.
+    setFlagsFromString('--heap-growing-percent=200')
+
     const lab = new StudentLab(host, files, record)
     lab.#sim = await lab.#loadCluster()
     lab.#clusterId = record.clusterId
@@ -135,8 +141,12 @@ export class StudentLab {
     await this.#startInstallation()
   }
 
+  /** Saves the cluster as it is at the call. Other calls may follow before the file is written. */
   async saveIfIdle(): Promise<void> {
-    if (isIdle(this.#sim.cluster)) await this.#files.saveCluster(this.#clusterId, saveCluster(this.#sim))
+    if (!isIdle(this.#sim.cluster)) return
+
+    const bytes = saveCluster(this.#sim)
+    await this.#clusterWrites.run(() => this.#files.saveCluster(this.#clusterId, bytes))
   }
 
   /** Running tasks are brought to their end first. Their jobs find the results at the next start. */
@@ -184,6 +194,8 @@ export class StudentLab {
   }
 
   async #close(): Promise<void> {
+    // A file that is still being written would come back after it has been deleted.
+    await this.#clusterWrites.run(async () => {})
     await this.#installation.close()
     await this.#outbox.close()
     await this.#sim.close()
