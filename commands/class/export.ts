@@ -1,32 +1,88 @@
 import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { isTimeZone } from '../../src/core/time.ts'
+import { classGradesTable, gradeStudent } from '../../src/features/course/classroom/gradebook.ts'
 import { resultsCsv } from '../../src/features/course/classroom/results.ts'
 import { requireTeacher, teacherRefusals } from '../../src/features/course/classroom/teaching.ts'
+import { writeWorkbook } from '../../src/features/course/classroom/workbook.ts'
 
 export default defineCommand({
   aliases: { es: ['exportar'] },
   role: 'anyone',
   risk: 'reads',
   cluster: false,
-  args: z.object({}),
+  args: z.object({
+    what: arg.choice(['results', 'grades']).prefault('results'),
+    tz: arg.text({ longest: 64 }).optional(),
+  }),
+  positionals: ['what'],
   text: {
     en: {
-      summary: 'Export the results of the class as CSV',
-      args: {},
-      words: { title: 'Results of the class', file: 'results.csv' },
-      refusals: teacherRefusals.en,
+      summary: 'Export the results of the class as CSV, or its gradebook for a spreadsheet',
+      args: {
+        what: 'results: CSV for programs. grades: the gradebook as .xlsx',
+        tz: 'Time zone of the gradebook. Default: yours',
+      },
+      words: {
+        results: 'Results of the class',
+        resultsFile: 'results.csv',
+        grades: 'Gradebook of the class',
+        gradesFile: 'grades.xlsx',
+        zone: 'Time zone',
+      },
+      refusals: {
+        ...teacherRefusals.en,
+        'unknown-zone': { says: 'Unknown time zone: "{given}"', hint: '/pve class export grades tz:America/Guayaquil' },
+      },
     },
     es: {
-      summary: 'Exportar los resultados de la clase en CSV',
-      args: {},
-      words: { title: 'Resultados de la clase', file: 'resultados.csv' },
-      refusals: teacherRefusals.es,
+      summary: 'Exportar los resultados de la clase en CSV, o sus notas para una hoja de cálculo',
+      args: {
+        what: 'results (resultados): CSV para programas. grades (notas): las notas en .xlsx',
+        tz: 'Zona horaria de las notas. Por defecto: la tuya',
+      },
+      words: {
+        results: 'Resultados de la clase',
+        resultsFile: 'resultados.csv',
+        grades: 'Libro de notas de la clase',
+        gradesFile: 'notas.xlsx',
+        zone: 'Zona horaria',
+      },
+      refusals: {
+        ...teacherRefusals.es,
+        'unknown-zone': {
+          says: 'Zona horaria desconocida: «{given}»',
+          hint: '/pve class export grades tz:America/Guayaquil',
+        },
+      },
     },
   },
-  examples: [{ say: 'class export', refuses: 'no-class' }],
-  async plan({ asker, say, services }) {
+  examples: [
+    { say: 'class export', refuses: 'no-class' },
+    { say: 'class export grades', refuses: 'no-class' },
+  ],
+  async plan({ args, asker, say, services }) {
     const teaching = await requireTeacher(services, asker)
-    const text = resultsCsv(teaching.students(), teaching.lessons, asker.language)
-    return answer({ title: say('title'), files: [{ name: say('file'), text }] })
+    const { lessons } = teaching
+    const { language } = asker
+    const { what, tz = asker.tz } = args
+    if (!isTimeZone(tz)) throw new Refused('unknown-zone', { given: tz })
+
+    if (what === 'results') {
+      const text = resultsCsv(teaching.students(), lessons, language)
+      return answer({ title: say('results'), files: [{ name: say('resultsFile'), text }] })
+    }
+
+    const students = teaching.students().map((student) => gradeStudent(student, lessons))
+    const workbook = await writeWorkbook(students, lessons, { language, tz })
+    const { columns, rows } = classGradesTable(students, language)
+    const preview = [columns, ...rows].map((cells) => cells.join(' | ')).join('\n')
+    return answer({
+      title: say('grades'),
+      fields: [{ name: say('zone'), value: tz }],
+      files: [{ name: say('gradesFile'), text: preview, base64: workbook.toString('base64') }],
+    })
   },
 })

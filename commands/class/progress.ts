@@ -18,6 +18,7 @@ export default defineCommand({
         title: 'Class: {count} of {size} places taken',
         none: 'Nobody has started the course yet.',
         note: 'Checks and hints are those of the open lesson.',
+        grades: 'Grades',
         export: 'Export results',
       },
       refusals: teacherRefusals.en,
@@ -29,6 +30,7 @@ export default defineCommand({
         title: 'Clase: {count} de {size} cupos ocupados',
         none: 'Nadie ha empezado el curso todavía.',
         note: 'Los intentos y las pistas son los de la lección abierta.',
+        grades: 'Notas',
         export: 'Exportar resultados',
       },
       refusals: teacherRefusals.es,
@@ -40,7 +42,7 @@ export default defineCommand({
     const students = teaching.students()
     const title = say('title', { count: students.length, size: teaching.size })
     if (students.length === 0) return answer({ title, text: say('none') })
-    const actions = [commandButton('class export', say('export'))]
+    const actions = [commandButton('class export', say('export')), commandButton('class grades', say('grades'))]
     return answer({
       title,
       text: say('note'),

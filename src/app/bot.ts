@@ -169,7 +169,8 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const deliver = (carrier: Carrier): void => {
     const { cards, outbox } = runtime
     const present = (card: StoredCard): Message => presentCard(card, carrier.platform, services)
-    const worker = startDelivery({ ...queues, cards, outbox, carrier: withTraces(carrier), present, tempo, log })
+    const followed = withTraces(registry?.chats.follow(carrier) ?? carrier)
+    const worker = startDelivery({ ...queues, cards, outbox, carrier: followed, present, tempo, log })
     closers.push(() => worker.close(true))
   }
 

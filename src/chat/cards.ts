@@ -1,7 +1,7 @@
 /** What Slack and Discord share in showing a card, which is a message that Quorum edits whenever its state changes. */
 import type { Card } from '../core/cards/outbox.ts'
 import type { Language } from '../core/language.ts'
-import type { Field, Message, Progress, State } from '../core/message.ts'
+import type { AttachedFile, Field, Message, Progress, State } from '../core/message.ts'
 import { isShellLine } from '../core/shell.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
@@ -85,6 +85,9 @@ export function excerptFor({ log = [], files = [] }: Message): typeof firstLines
   const isExport = files.some(({ text }) => text === `${log.join('\n')}\n`)
   return isExport ? firstLines : newestLines
 }
+
+export const readFileBytes = ({ text, base64 }: AttachedFile): Buffer =>
+  base64 === undefined ? Buffer.from(text) : Buffer.from(base64, 'base64')
 
 /** Lines to paste are shown as code, where a chat changes no character, and never in part. */
 export const isShellField = ({ name, value }: Field): boolean =>

@@ -115,9 +115,16 @@ export interface ActPlan {
 /** A plan that changes something: by a job, or at once. */
 export type ChangePlan = ActPlan | RunPlan
 
-export type Plan = { kind: 'answer'; answer: Answer } | ChangePlan
+export type Plan = { kind: 'answer'; answer: Answer; isPrivate?: true } | ChangePlan
 
 export const answer = (message: Answer): Plan => ({ kind: 'answer', answer: message })
+
+/** An answer that others in the channel do not see. It cannot have files, because Slack shares those with the whole channel. */
+export const answerPrivately = (message: Omit<Answer, 'files'>): Plan => ({
+  kind: 'answer',
+  answer: message,
+  isPrivate: true,
+})
 
 export const run = (
   job: JobRequest,

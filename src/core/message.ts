@@ -8,6 +8,8 @@ export interface Message {
   title: string
   state: State
   text?: string
+  /** The words of a person. They are shown as they are: nothing in them is markup, a mention or a command. */
+  quote?: string
   fields?: Field[]
   table?: Table
   progress?: Progress
@@ -17,7 +19,7 @@ export interface Message {
   form?: Form
   image?: { alt: string; url: string }
   /** Texts to keep or to paste elsewhere, such as a report; a chat attaches them. */
-  files?: TextFile[]
+  files?: AttachedFile[]
   /** The id of the card that this line belongs to. */
   thread?: string
   job?: string
@@ -138,10 +140,12 @@ export interface Field extends Mark {
 export const optionalField = (name: string, value: string | 0 | false | undefined): Field[] =>
   value ? [{ name, value }] : []
 
-export interface TextFile {
+export interface AttachedFile {
   /** With its ending: `report.md`. */
   name: string
   text: string
+  /** The bytes of a file that is no text, such as a workbook. `text` is then only its preview. */
+  base64?: string
 }
 
 /** `percent`: 0-100 of the whole job. */

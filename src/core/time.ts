@@ -99,6 +99,14 @@ export const replaceMomentMarks = (json: string): string =>
   // Every escape is matched, so that `\\\\ufdd0`, a backslash and five letters, stays what it is.
   json.replace(/\\(?:ufdd[01]|[\s\S])|[\uFDD0\uFDD1]/gi, (found) => (found.length === 2 ? found : '\uFFFD'))
 
+export function isTimeZone(name: string): boolean {
+  try {
+    return new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone !== ''
+  } catch {
+    return false
+  }
+}
+
 /** The day of a moment in the reader's zone: `3 Mar 2026`. */
 export function formatDay(ms: number, reader: TimeReader): string {
   return new Intl.DateTimeFormat(toIntlLocale(reader), {

@@ -44,6 +44,8 @@ export class ClassDispatch {
     const seat = this.#registry.seatOf(identity) ?? (await this.#enroll(typed))
     if (seat === 'class-full') return refuse(typed, services, seat, { size: this.#registry.size })
 
+    await this.#registry.chats.copyLine(seat.record, typed)
+
     // A student's lab answers in that student's own conversation, wherever the line was typed.
     const event = isInOwnConversation(typed) ? typed.event : await this.#pointToConversation(typed)
     const { thread: _thread, ...line } = {

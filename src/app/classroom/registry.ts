@@ -1,21 +1,25 @@
 import { join } from 'node:path'
 import type { Config } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
+import type { ListedMessage } from '../../core/message.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { Access, holds, type Identity, type Membership } from '../../core/roles.ts'
+import { addCutNode, isBeingGraded, judgeRecovery } from '../../features/course/classroom/class-cut.ts'
 import { conversationOf } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
-import type { HardwareChange } from '../../features/course/classroom/starting-state.ts'
 import {
   languageOf,
   newClusterId,
   StudentFiles,
   type StudentRecord,
 } from '../../features/course/classroom/student-files.ts'
-import type { Teaching } from '../../features/course/classroom/teaching.ts'
+import { announcementCard, switchCard, type TeacherCard } from '../../features/course/classroom/teacher-cards.ts'
+import type { ClassSwitch, SwitchResult, TeacherAct, Teaching } from '../../features/course/classroom/teaching.ts'
 import type { Lesson } from '../../features/course/lesson.ts'
+import { teacherIdentity } from './admission.ts'
 import type { Host } from './installation.ts'
 import { Seat } from './seat.ts'
+import { StudentChats } from './student-chats.ts'
 
 type NewStudent = Pick<StudentRecord, 'identity' | 'name' | 'chatLanguage' | 'personalPin'>
 
@@ -26,6 +30,7 @@ type NewStudent = Pick<StudentRecord, 'identity' | 'name' | 'chatLanguage' | 'pe
 export class Registry implements Teaching {
   readonly size: number
   readonly lessons: readonly Lesson[]
+  readonly chats: StudentChats
   isOpen = false
   readonly #host: Host
   readonly #files: StudentFiles
@@ -44,6 +49,7 @@ export class Registry implements Teaching {
 
     this.size = size
     this.lessons = host.lessons
+    this.chats = new StudentChats(host.runtime)
     this.#host = host
     this.#courseAccess = new Access(grants, config.people, membership)
     this.#enrolledKey = `${prefix}:classroom:students`
@@ -62,18 +68,24 @@ export class Registry implements Teaching {
 
   async close(): Promise<void> {
     this.isOpen = false
+    this.#noteRecoveries()
     await this.#forEachSeat((seat) => seat.close())
     this.#seats.clear()
   }
 
   async maintain(nowMs: number): Promise<void> {
+    this.#noteRecoveries()
     await this.#forEachSeat((seat) => seat.maintain(nowMs))
   }
 
   seatOf = (identity: Identity): Seat | undefined => this.#seats.get(identity)
 
-  students = (): StudentRecord[] =>
-    [...this.#seats.values()].map(({ record }) => record).sort((a, b) => a.name.localeCompare(b.name))
+  students(): StudentRecord[] {
+    this.#noteRecoveries()
+    return [...this.#seats.values()].map(({ record }) => record).sort((a, b) => a.name.localeCompare(b.name))
+  }
+
+  readChat = (student: Identity, seq: number): Promise<ListedMessage[]> => this.chats.read(student, seq)
 
   async isEnrolled(identity: Identity): Promise<boolean> {
     if (this.#seats.has(identity)) return true
@@ -134,10 +146,70 @@ export class Registry implements Teaching {
     await queueRedis.srem(this.#enrolledKey, identity)
   }
 
-  async changeAll(change: HardwareChange): ReturnType<Teaching['changeAll']> {
-    const seatCount = this.#seats.size
-    const failedNames = await this.#forEachSeat((seat) => seat.use((lab) => lab.student.cluster.change(change)))
-    return { changedCount: seatCount - failedNames.length, failedNames }
+  async announce(text: string, act: TeacherAct): Promise<number> {
+    const students = this.students()
+    await requestEach(students, (student) => this.#postForTeacher(student, announcementCard(text), act))
+    return students.length
+  }
+
+  async switchAll(change: ClassSwitch, act: TeacherAct): Promise<SwitchResult> {
+    let changedCount = 0
+    const leftOutNames: string[] = []
+
+    const failedNames = await this.#forEachSeat(async (seat) => {
+      if ((await this.#switchSeat(seat, change)) === 'left-out') {
+        leftOutNames.push(seat.record.name)
+        return
+      }
+      changedCount += 1
+      await this.#postForTeacher(seat.record, switchCard(change), act)
+    })
+    return { changedCount, leftOutNames: leftOutNames.sort(), failedNames }
+  }
+
+  async #switchSeat(seat: Seat, { verb, what, node }: ClassSwitch): Promise<'changed' | 'left-out'> {
+    const { record } = seat
+    if (isBeingGraded(record.progress)) return 'left-out'
+
+    return seat.use(async (lab) => {
+      // A line that was waiting before this change may have begun a challenge.
+      if (isBeingGraded(record.progress)) return 'left-out'
+
+      lab.student.cluster.change({ kind: `${verb}-${what}`, node })
+      if (verb === 'cut') {
+        record.classCut = addCutNode(record, node)
+        await this.#files.saveRecord(record)
+      }
+      return 'changed'
+    })
+  }
+
+  /** The card does not pass through the student's lab, so it starts no cluster, and its commands do not count as hints. */
+  async #postForTeacher(student: StudentRecord, write: TeacherCard, { teacher, once }: TeacherAct): Promise<void> {
+    const { outbox, access } = this.#host.runtime
+    const { identity } = student
+    const language = languageOf(student)
+    const teacherName = teacher === teacherIdentity ? undefined : access.nameOf(teacher)
+
+    await outbox.put({
+      key: `teacher-${this.#host.services.hash([once, identity])}`,
+      target: conversationOf(identity),
+      language,
+      student: identity,
+      message: write(language, teacherName),
+      order: CardStage.final,
+    })
+  }
+
+  /** Notes the nodes that are back after a `class cut`. The record is saved with its next change, or when the lab stops. */
+  #noteRecoveries(): void {
+    for (const { record, runningLab } of this.#seats.values()) {
+      const { classCut } = record
+      if (!classCut || !runningLab || runningLab.isReplaced || judgeRecovery(record) !== 'down') continue
+
+      const backNodes = runningLab.state().nodes.filter(({ online, network }) => online && network === 'up')
+      classCut.downNodes = classCut.downNodes.filter((node) => !backNodes.some(({ name }) => name === node))
+    }
   }
 
   /** One student's failure is logged and stops nobody else. Returns the names of those for whom `work` has failed. */

@@ -4,6 +4,7 @@ import { Dispatch } from '../../core/dispatch.ts'
 import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
 import { originalCard } from '../../core/orders/approvals.ts'
 import { guessCommand } from '../../core/orders/read-order.ts'
+import { findAnsweredButton } from '../../core/resolver/replies.ts'
 import type { Identity, Membership } from '../../core/roles.ts'
 import { Inbox } from '../../engine/messaging/inbox.ts'
 import {
@@ -58,12 +59,31 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   const isClassLine = (line: string): boolean =>
     courseGroups.includes(groupOf(line, services)) || needsMissingCluster(line)
 
+  async function isClassQuestion(card: string): Promise<boolean> {
+    const pending = await services.pendingOrders.find(originalCard(card))
+    return pending?.order.path.startsWith('class ') === true
+  }
+
+  /** Takes a typed "yes" or "no" to a question of a `class` command as a click, because only the class can carry it out. */
+  async function findClassDecision(typed: TypedLine): Promise<Click | undefined> {
+    const answered = await findAnsweredButton(typed, services)
+    if (!answered || !(await isClassQuestion(answered.card.key))) return undefined
+
+    const { card, button } = answered
+    const clicked: Click = { ...typed, card: card.key, action: button.id }
+    if (button.plan !== undefined) clicked.plan = button.plan
+    return clicked
+  }
+
   return {
     registry,
     isPractice,
     servicesOf: async (student) => (await registry.seatOf(student)?.open())?.services,
     async say(typed): Promise<void> {
-      if (isClassLine(typed.text) || (await isPractice(typed))) await classInbox.said(typed)
+      if (isClassLine(typed.text) || (await isPractice(typed))) return classInbox.said(typed)
+
+      const decision = await findClassDecision(typed)
+      if (decision) await classInbox.clicked(decision)
       else await dispatch.say(typed)
     },
     /** The card decides, not the place: a real alert in a student's direct messages keeps its real buttons. */
@@ -74,8 +94,7 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
       const line = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
       if (line !== undefined && isClassLine(line)) return classInbox.said({ ...clicked, text: line })
 
-      const pending = await services.pendingOrders.find(originalCard(clicked.card))
-      if (pending?.order.path.startsWith('class ')) return classInbox.clicked(clicked)
+      if (await isClassQuestion(clicked.card)) return classInbox.clicked(clicked)
 
       await dispatch.click(clicked)
     },

@@ -30,6 +30,11 @@ export class Seat {
     this.record = record
   }
 
+  /** For a look at the cluster that neither starts it nor keeps it running. */
+  get runningLab(): StudentLab | undefined {
+    return this.#lab
+  }
+
   /** Runs `work` after all that was asked for before. */
   use<T>(work: (lab: StudentLab) => Promise<T> | T): Promise<T> {
     this.#usedAtMs = Date.now()

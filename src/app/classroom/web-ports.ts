@@ -1,9 +1,18 @@
 import { ApiFault } from '../../chat/web/api-fault.ts'
 import type { ClassroomPorts } from '../../chat/web/classroom.ts'
+import type { Gradebook, GradebookEntry } from '../../chat/web/page/wire.ts'
 import type { WebPorts } from '../../chat/web/server.ts'
+import type { Language } from '../../core/language.ts'
 import { complete } from '../../core/parsing/complete.ts'
 import { conversationOf, isCourseChannel } from '../../features/course/classroom/conversation.ts'
-import { countPassed, countRequired, progressTable } from '../../features/course/classroom/results.ts'
+import {
+  abbreviateEntry,
+  type Entry,
+  explainSigns,
+  gradebookWords,
+  gradeStudent,
+} from '../../features/course/classroom/gradebook.ts'
+import { countPassed, countRequired, numberTitles, progressTable } from '../../features/course/classroom/results.ts'
 import { course } from '../../features/course/course.ts'
 import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
 import type { Registry } from './registry.ts'
@@ -87,7 +96,31 @@ function classroomPorts(registry: Registry): ClassroomPorts {
 
       const students = registry.students()
       const personalPins = students.flatMap(({ name, personalPin }) => (personalPin ? [[name, personalPin]] : []))
-      return { size: registry.size, table: progressTable(students, registry.lessons, language), personalPins }
+      const table = progressTable(students, registry.lessons, language)
+      return { size: registry.size, table, personalPins, identities: students.map(({ identity }) => identity) }
+    },
+    gradebook(language) {
+      if (!registry.isOpen) throw new ApiFault('class-elsewhere')
+      return describeGradebook(registry, language)
+    },
+    async chat(student, seq) {
+      if (!registry.isOpen) throw new ApiFault('class-elsewhere')
+      if (!registry.seatOf(student)) throw new ApiFault('unknown-student')
+      return registry.readChat(student, seq)
     },
   }
+}
+
+function describeGradebook(registry: Registry, language: Language): Gradebook {
+  const describeEntry = (entry: Entry): GradebookEntry => ({
+    ...entry,
+    sign: abbreviateEntry(entry),
+    stageText: gradebookWords[language].stages[entry.stage],
+  })
+
+  const students = registry.students().map((student) => {
+    const row = gradeStudent(student, registry.lessons)
+    return { ...row, lessons: row.lessons.map(describeEntry), exam: describeEntry(row.exam) }
+  })
+  return { titles: numberTitles(registry.lessons, language), signs: explainSigns(language), students }
 }

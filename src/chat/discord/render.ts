@@ -27,6 +27,7 @@ import {
   isShellField,
   linkChannels,
   progressText,
+  readFileBytes,
 } from '../cards.ts'
 import { fieldText, forInlineCode, isDetail, markPrefix, plainValues } from '../marks.ts'
 import { say } from '../texts.ts'
@@ -105,6 +106,7 @@ export function renderShort(message: Message, card: string, to: string | undefin
 
   // A card for one person stands in a channel here, so it says no more than it must.
   if (to === undefined) {
+    if (message.quote) lines.push(block(message.quote, limits.hint + codeOverhead))
     const values = plainValues(message).join('\n')
     if (values !== '') lines.push(escaped(values, limits.plainValues))
     if (message.request) lines.push(requestLine(message.request))
@@ -190,7 +192,7 @@ class TextBudget {
 
 /** Writes the texts of a card from top to bottom. */
 function layOutTexts(message: Message, language: Language): { parts: string[]; isTableWhole: boolean } {
-  const { error, table, log, fields = [], progress, image } = message
+  const { error, quote, table, log, fields = [], progress, image } = message
   const request = message.request ? requestLine(message.request) : ''
   const budget = new TextBudget(maxTextLength - request.length)
 
@@ -202,6 +204,7 @@ function layOutTexts(message: Message, language: Language): { parts: string[]; i
     budget.add((room) => linkChannels(escaped(`→ ${hint}`, Math.min(limits.hint, room)), error))
   }
   budget.addPlain(message.text, limits.text)
+  if (quote) budget.add((room) => block(quote, room))
   if (progress) budget.add(() => `${progressText(progress)} ${escaped(progress.label ?? '', limits.label)}`.trimEnd())
 
   const mainFields = fields.filter((field) => !isDetail(field))
@@ -297,7 +300,10 @@ function findPicture({ image }: Message): { name: string; data: Buffer; contentT
 export function filesOf(message: Message): RawFile[] {
   const picture = findPicture(message)
   const { files = [] } = message
-  const texts = files.map(({ name, text }) => ({ name, data: Buffer.from(text), contentType: 'text/plain' }))
+  const texts = files.map((file) => {
+    const contentType = file.base64 === undefined ? 'text/plain' : 'application/octet-stream'
+    return { name: file.name, data: readFileBytes(file), contentType }
+  })
   return picture ? [picture, ...texts] : texts
 }
 

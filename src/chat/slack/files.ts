@@ -1,5 +1,6 @@
 import type { webApi } from '@slack/bolt'
 import type { Message } from '../../core/message.ts'
+import { readFileBytes } from '../cards.ts'
 import type { Rendered } from './render.ts'
 import { cutCode, cutEscaped } from './texts.ts'
 
@@ -16,7 +17,7 @@ const maxTextLength = 2900
 
 /** The files of a message: the picture that it contains (`data:image/png;base64,…`) and its attached texts. */
 export function uploadsOf({ image, files = [] }: Message): Upload[] {
-  const texts = files.map(({ name, text }) => ({ bytes: Buffer.from(text), filename: name, title: name }))
+  const texts = files.map((file) => ({ bytes: readFileBytes(file), filename: file.name, title: file.name }))
   const picture = image && decodePicture(image)
   return picture ? [picture, ...texts] : texts
 }

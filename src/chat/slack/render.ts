@@ -46,10 +46,11 @@ export function render(message: Message, card: string, { language, simulated }: 
 }
 
 function bodyBlocks(message: Message, language: Language, budget: TextBudget): KnownBlock[] {
-  const { error, text, progress, fields = [], table, log = [], image } = message
+  const { error, text, quote, progress, fields = [], table, log = [], image } = message
   const blocks = errorBlocks(error, budget)
 
   if (text) blocks.push(section(budget.escaped(text, limits.section)))
+  if (quote) blocks.push({ type: 'section', text: plainText(quote, limits.section) })
   if (progress) {
     const label = progress.label ? ` ${budget.escaped(progress.label, 200)}` : ''
     blocks.push(section(progressText(progress) + label))
@@ -68,8 +69,8 @@ function bodyBlocks(message: Message, language: Language, budget: TextBudget): K
 
 /** A card as text, for when Slack refuses its blocks. */
 export function renderPlain(message: Message): Rendered {
-  const { title, text, error, request } = message
-  const lines = [`${iconOf(message)} ${title}`, error?.says, error?.hint, text, ...plainValues(message)]
+  const { title, text, quote, error, request } = message
+  const lines = [`${iconOf(message)} ${title}`, error?.says, error?.hint, text, quote, ...plainValues(message)]
   const body = lines.filter(Boolean).join('\n')
   const footer = request ? `\n${writePlainRequest(request)}` : ''
 

@@ -34,6 +34,11 @@ const faults = {
     en: ['Only teachers see the whole class.', '/pve learn progress'],
     es: ['Solo los docentes ven toda la clase.', '/pve learn progress'],
   },
+  'unknown-student': {
+    status: 404,
+    en: ['The class has no such student.', '/pve class progress'],
+    es: ['En la clase no está ese estudiante.', '/pve class progress'],
+  },
   'not-started': {
     status: 409,
     en: ['You have no practice cluster yet.', '/pve learn start'],

@@ -1,8 +1,10 @@
 import type { Context, Hono } from 'hono'
 import { z } from 'zod'
 import { type Language, spoken } from '../../core/language.ts'
+import type { ListedMessage } from '../../core/message.ts'
 import { ApiFault, localesOf } from './api-fault.ts'
-import type { CourseState, Invitation, Member, Roster } from './page/wire.ts'
+import type { CourseState, Gradebook, Invitation, Member, Roster } from './page/wire.ts'
+import { withPlainTimes } from './plain-times.ts'
 import { readBody, readQuery, requests } from './requests.ts'
 import type { Signed } from './session.ts'
 
@@ -18,9 +20,13 @@ export interface ClassroomPorts {
     setSpeed(speed: number): void
   }>
   roster(language: Language): Roster
+  gradebook(language: Language): Gradebook
+  /** The messages of a student's course that have changed after `seq`, without their buttons. */
+  chat(student: string, seq: number): Promise<ListedMessage[]>
 }
 
 const person = requests.message.pick({ user: true })
+const chatQuery = requests.list.pick({ after: true }).extend({ student: z.string().min(1).max(100) })
 const nodeChange = z.union([
   z.object({ power: z.enum(['on', 'off']) }).transform(({ power }) => power),
   z.object({ network: z.enum(['up', 'cut']) }).transform(({ network }) => network),
@@ -32,7 +38,7 @@ const clockChange = z.object({ speed: z.number().min(1).max(50) })
 const readIdentity = (c: Context<Signed>): string => readQuery(c, person).user
 const chooseLanguage = (c: Context): Language => spoken(...localesOf(c)) ?? 'en'
 
-/** What the page shows of the course. No route names a student: each one is about the person who asks. */
+/** What the page shows of the course. A student's routes name no student: each one is about the person who asks. */
 export function classroomRoutes(app: Hono<Signed>, classroom: ClassroomPorts): void {
   app.get('/api/classroom', async (c) => c.json(await classroom.member(readIdentity(c))))
   app.get('/api/classroom/lab', async (c) => c.json(await classroom.lab(readIdentity(c), chooseLanguage(c))))
@@ -54,8 +60,28 @@ export function classroomRoutes(app: Hono<Signed>, classroom: ClassroomPorts): v
     return c.json({})
   })
 
-  app.get('/api/classroom/students', async (c) => {
+  teacherRoutes(app, classroom)
+}
+
+function teacherRoutes(app: Hono<Signed>, classroom: ClassroomPorts): void {
+  async function requireTeacher(c: Context<Signed>): Promise<void> {
     if (!(await classroom.member(readIdentity(c))).isTeacher) throw new ApiFault('not-a-teacher')
+  }
+
+  app.get('/api/classroom/students', async (c) => {
+    await requireTeacher(c)
     return c.json({ ...classroom.roster(chooseLanguage(c)), invitation: classroom.invitation })
+  })
+
+  app.get('/api/classroom/grades', async (c) => {
+    await requireTeacher(c)
+    return c.json(classroom.gradebook(chooseLanguage(c)))
+  })
+
+  app.get('/api/classroom/chat', async (c) => {
+    await requireTeacher(c)
+    const { student, after } = readQuery(c, chatQuery)
+    const messages = await classroom.chat(student, after)
+    return c.json({ messages: messages.map(withPlainTimes) })
   })
 }

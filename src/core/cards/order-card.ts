@@ -15,7 +15,7 @@ import { describeRequest } from './request.ts'
  * @param stage one of `CardStage`
  */
 export async function showOnCard(
-  order: Order,
+  order: Order & Pick<Card, 'onlyTo'>,
   message: Message,
   stage: number,
   { outbox, clusters }: Pick<DispatchServices, 'outbox' | 'clusters'>,
@@ -32,6 +32,7 @@ export async function showOnCard(
     seenAtSeconds,
     order: stageOf(order, stage),
   }
+  if (order.onlyTo !== undefined) card.onlyTo = order.onlyTo
   if (order.dueAtMs !== undefined) card.neededAtMs = order.dueAtMs
   if (thread !== undefined) {
     card.thread = thread

@@ -8,7 +8,7 @@ import {
   showChange,
   showOnCard,
 } from '../cards/order-card.ts'
-import { CardStage } from '../cards/outbox.ts'
+import { type Card, CardStage } from '../cards/outbox.ts'
 import { type ActPlan, approvalClasses, type ChangePlan, type Plan, type RunPlan } from '../command.ts'
 import { isDirectMessage } from '../direct-messages.ts'
 import type { Click, DispatchServices } from '../events.ts'
@@ -73,7 +73,11 @@ export async function followPlan(
 ): Promise<void> {
   // The name is looked up each time, because somebody else may go on with an order, such as an update that has stopped.
   const order = { ...planned, requesterName: services.access.nameOf(planned.requester) }
-  if (plan.kind === 'answer') return showAnswer(order, { state: 'info', ...plan.answer }, services, form)
+  if (plan.kind === 'answer') {
+    const isForRequesterOnly = plan.isPrivate && !isDirectMessage({ identity: order.requester, target: order.target })
+    const addressed = isForRequesterOnly ? { ...order, onlyTo: order.requester } : order
+    return showAnswer(addressed, { state: 'info', ...plan.answer }, services, form)
+  }
   if (order.explain)
     return showAnswer(order, explainedCard(order, plan, services.words[order.language]), services, form)
 
@@ -90,7 +94,7 @@ export async function followPlan(
 }
 
 async function showAnswer(
-  order: Order,
+  order: Order & Pick<Card, 'onlyTo'>,
   message: Message,
   services: DispatchServices,
   form?: PendingOrder,

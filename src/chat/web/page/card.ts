@@ -85,7 +85,7 @@ const withFaultAsTitle = (message: Message): Message => ({ ...message, title: me
 const longestFact = 200
 
 function Parts({ message }: { message: Message }): VNode {
-  const { text, fields = [], table, progress, log, image, files, error } = message
+  const { text, quote, fields = [], table, progress, log, image, files, error } = message
   const hasHintButton = message.actions?.some(({ label }) => label === error?.hint)
   const details = fields.filter(({ weight }) => weight === 'detail')
   const mainFields = fields.filter(({ weight }) => weight !== 'detail')
@@ -96,6 +96,7 @@ function Parts({ message }: { message: Message }): VNode {
   const texts = mainFields.filter(({ value }) => value.length > longestFact)
   return html`
     ${text && html`<${RichText} text=${text} />`}
+    ${quote && html`<p class="text quote">${quote}</p>`}
     <${FieldsPart} fields=${facts} />
     ${progress && html`<${ProgressPart} progress=${progress} title=${message.title} />`}
     ${table && html`<${TablePart} table=${table} />`}
@@ -166,9 +167,10 @@ function Footer({ message }: { message: Message }): VNode | null {
 
 /** When the message was posted, as a link to it. */
 function Time({ listed }: { listed: Listed }): VNode | null {
-  const { language, channel } = usePage()
+  const { language, channel, isReadOnly } = usePage()
   const date = new Date(listed.at ?? Number.NaN)
   if (Number.isNaN(date.getTime())) return null
   const time = date.toLocaleTimeString(language, { hour: 'numeric', minute: '2-digit' })
-  return html`<a class="time" href=${hrefOf(channel, listed.threadId ?? addressOf(listed))} title=${date.toLocaleString(language)}><time datetime=${listed.at}>${time}</time></a>`
+  const href = isReadOnly ? undefined : hrefOf(channel, listed.threadId ?? addressOf(listed))
+  return html`<a class="time" href=${href} title=${date.toLocaleString(language)}><time datetime=${listed.at}>${time}</time></a>`
 }

@@ -124,7 +124,7 @@ function App(): VNode {
         }
       </header>
       <${OpenIncidents} threads=${all} />
-      ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${panel.lab} post=${postAndShow} />`}
+      ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${panel.lab} threads=${all} post=${postAndShow} />`}
       <main class="chat" aria-label=${words.chat}>
         ${messages}
         <${LinkLine} chat=${chat} words=${words} />

@@ -13,6 +13,8 @@ export interface Page {
   channel: string
   /** In a student's private channel: their name, which their account does not show. */
   studentName?: string | undefined
+  /** The messages are those of another person's chat, so their commands and times cannot be clicked. */
+  isReadOnly?: boolean
   /** Sends a click or a form. Returns what went wrong, or undefined. */
   act(click: Click): Promise<ApiError | undefined>
   /** Puts a command into the input line without sending it. */

@@ -1,4 +1,4 @@
-import type { ListedMessage, MessageError } from '../../../core/message.ts'
+import type { ListedMessage, MessageError, Table } from '../../../core/message.ts'
 
 /** An entry of GET /api/messages and of the stream. */
 export type Listed = Omit<ListedMessage, 'at'> & {
@@ -142,10 +142,40 @@ export interface Lesson {
 /** The answer of GET /api/classroom/students. */
 export interface Roster {
   size: number
-  table: { columns: string[]; rows: string[][] }
+  table: Table
+  /** The account of the student in each row of the table. */
+  identities: string[]
   /** Rows of a name and its PIN. */
   personalPins: string[][]
   invitation?: Invitation
+}
+
+/** The answer of GET /api/classroom/grades. */
+export interface Gradebook {
+  /** The numbered titles of the lessons. */
+  titles: string[]
+  /** Each sign that stands in place of a grade, with its meaning. */
+  signs: string[]
+  students: GradedStudent[]
+}
+
+export interface GradedStudent {
+  identity: string
+  name: string
+  lessons: GradebookEntry[]
+  exam: GradebookEntry
+  mean: number
+}
+
+export interface GradebookEntry {
+  stage: 'not-begun' | 'begun' | 'guided-passed' | 'in-challenge' | 'graded'
+  stageText: string
+  /** The grade, or the sign of the stage. */
+  sign: string
+  grade: number | undefined
+  hintCount: number
+  wrongAnswerCount: number
+  minutes: number
 }
 
 export interface Invitation {

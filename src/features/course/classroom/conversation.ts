@@ -21,6 +21,12 @@ export function conversationOf(identity: Identity): Target {
   return webPrefix + (/^[\p{L}\p{N}_.-]{1,30}$/u.test(name) ? name : studentIdOf(identity))
 }
 
+/** The channel of the web chat that holds a student's course, or the copy of it if they study in Slack or Discord. */
+export function courseChannelOf(identity: Identity): string {
+  const target = identity.startsWith('web:') ? conversationOf(identity) : webPrefix + studentIdOf(identity)
+  return target.slice('web:'.length)
+}
+
 export const isCourseChannel = (target: Target): boolean => target.startsWith(webPrefix)
 
 export const isInOwnConversation = ({ identity, target, isDirect = false }: Speaker): boolean =>

@@ -15,6 +15,10 @@ const en = {
     says: 'This conversation is now your practice cluster',
     hint: 'What you type here stays in it, and its cards are marked SIMULATED. Only the buttons and the thread of a real alert reach a real cluster. For anything else there, use a channel.',
   },
+  'teacher-reads': {
+    says: 'Your teacher can read your course',
+    hint: 'Teachers see what you type for your practice cluster, and its cards. They do not see your other messages.',
+  },
   'course-off': {
     says: 'The course is switched off, so nothing was done',
     hint: 'An admin can add `classroom` to quorum.yaml.',
@@ -77,6 +81,10 @@ const texts: Bilingual<typeof en> = {
     'direct-is-practice': {
       says: 'Esta conversación ahora es tu clúster de práctica',
       hint: 'Lo que escribas aquí se queda en él, y sus tarjetas llevan la marca SIMULADO. Solo los botones y el hilo de una alerta real llegan a un clúster real. Para todo lo demás, usa un canal.',
+    },
+    'teacher-reads': {
+      says: 'Tu docente puede leer tu curso',
+      hint: 'Los docentes ven lo que escribes para tu clúster de práctica y sus tarjetas. No ven tus otros mensajes.',
     },
     'course-off': {
       says: 'El curso está desactivado, así que no se hizo nada',

@@ -1,16 +1,39 @@
-import type { Language } from '../../../core/language.ts'
+import { fill, type Language } from '../../../core/language.ts'
+import type { Table } from '../../../core/message.ts'
+import { type Cell, tableOf } from '../../../core/table.ts'
+import { countChallengeHints } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
+import { judgeRecovery } from './class-cut.ts'
 import type { Progress } from './student.ts'
 import type { StudentRecord } from './student-files.ts'
 
 const columns = {
   en: {
-    progress: ['Student', 'Lesson', 'Passed', 'Checks', 'Hints'],
+    progress: ['Student', 'Lesson', 'Passed', 'Checks', 'Hints', 'Part', 'Last cut'],
     csv: ['Student', 'Account', 'Passed', 'Checks', 'Hints', 'Wrong answers'],
   },
   es: {
-    progress: ['Estudiante', 'Lección', 'Aprobadas', 'Intentos', 'Pistas'],
+    progress: ['Estudiante', 'Lección', 'Aprobadas', 'Intentos', 'Pistas', 'Parte', 'Último corte'],
     csv: ['Estudiante', 'Cuenta', 'Aprobadas', 'Intentos', 'Pistas', 'Respuestas incorrectas'],
+  },
+}
+
+const words = {
+  en: {
+    guided: 'guided',
+    challenge: 'challenge',
+    exam: 'exam',
+    down: 'down: {nodes}',
+    recovered: 'recovered',
+    replaced: 'new cluster',
+  },
+  es: {
+    guided: 'guiada',
+    challenge: 'reto',
+    exam: 'examen',
+    down: 'sin recuperar: {nodes}',
+    recovered: 'recuperado',
+    replaced: 'clúster nuevo',
   },
 }
 
@@ -24,20 +47,52 @@ export const countPassed = ({ results }: Progress, lessons: readonly Lesson[]): 
 export const numberTitles = (lessons: readonly Lesson[], language: Language): string[] =>
   lessons.map(({ title }, index) => `${index + 1}. ${title[language]}`)
 
+export function findOpenTitle(
+  { lessonId }: Progress,
+  lessons: readonly Lesson[],
+  language: Language,
+): string | undefined {
+  return numberTitles(lessons, language)[lessons.findIndex(({ id }) => id === lessonId)]
+}
+
 /** Checks and hints are those of the open lesson, so that the teacher sees who needs help now. */
 export function progressTable(
   students: readonly StudentRecord[],
   lessons: readonly Lesson[],
   language: Language,
-): { columns: string[]; rows: string[][] } {
-  const titles = numberTitles(lessons, language)
-  const rows = students.map(({ name, progress }) => {
-    const title = titles[lessons.findIndex(({ id }) => id === progress.lessonId)] ?? '-'
-    const { checkCount = 0, hintCount = 0 } = progress.results[progress.lessonId ?? ''] ?? {}
-    const passed = `${countPassed(progress, lessons)}/${countRequired(lessons)}`
-    return [name, title, passed, String(checkCount), String(hintCount)]
+): Table {
+  const rows = students.map((student) => {
+    const { name, progress } = student
+    const title = findOpenTitle(progress, lessons, language)
+    const part = progress.part ?? (title && 'guided')
+    return [
+      name,
+      title ?? '-',
+      `${countPassed(progress, lessons)}/${countRequired(lessons)}`,
+      String(progress.results[progress.lessonId ?? '']?.checkCount ?? 0),
+      String(countOpenHints(progress)),
+      part ? words[language][part] : '-',
+      describeRecovery(student, language),
+    ]
   })
-  return { columns: columns[language].progress, rows }
+  return tableOf(columns[language].progress, rows)
+}
+
+function countOpenHints({ part, exams, results, lessonId = '' }: Progress): number {
+  if (part === 'exam') return exams?.at(-1)?.hintCount ?? 0
+
+  const { hintCount = 0, challenge } = results[lessonId] ?? {}
+  return hintCount + (challenge ? countChallengeHints(challenge) : 0)
+}
+
+const recoveryTones = { down: 'bad', recovered: 'good', replaced: 'off' } as const
+
+function describeRecovery(student: StudentRecord, language: Language): Cell | string {
+  const recovery = judgeRecovery(student)
+  if (recovery === 'not-cut') return '-'
+
+  const nodes = student.classCut?.downNodes.join(', ')
+  return { text: fill(words[language][recovery], { nodes }), tone: recoveryTones[recovery] }
 }
 
 /** Excel reads a file as UTF-8 only if it begins with this mark. */

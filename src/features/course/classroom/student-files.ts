@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import { type Language, languages } from '../../../core/language.ts'
 import type { Identity } from '../../../core/roles.ts'
+import type { ClassCut } from './class-cut.ts'
 import { studentIdOf } from './conversation.ts'
 import type { StartingState } from './starting-state.ts'
 import type { OrderedChange, Progress } from './student.ts'
@@ -25,6 +26,8 @@ export interface StudentRecord {
   startingState: StartingState
   /** What the student has ordered on that cluster. */
   changes?: OrderedChange[]
+  /** The latest `class cut` that has reached the student. */
+  classCut?: ClassCut
 }
 
 export const languageOf = (record: StudentRecord): Language => record.chosenLanguage ?? record.chatLanguage

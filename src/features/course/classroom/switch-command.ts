@@ -1,8 +1,12 @@
 import { z } from 'zod'
 import { arg } from '../../../core/args.ts'
 import { act, type Command, defineCommand } from '../../../core/command.ts'
-import type { Bilingual } from '../../../core/language.ts'
-import { commandButton } from '../../../core/message.ts'
+import type { Bilingual, Language } from '../../../core/language.ts'
+import { commandButton, type Field, optionalField } from '../../../core/message.ts'
+import type { Lesson } from '../lesson.ts'
+import { isBeingGraded } from './class-cut.ts'
+import { findOpenTitle, numberTitles } from './results.ts'
+import type { StudentRecord } from './student-files.ts'
 import { requireTeacher, teacherRefusals } from './teaching.ts'
 
 interface SwitchCommand {
@@ -10,15 +14,22 @@ interface SwitchCommand {
   /** The command of the button on its card. */
   opposite: 'cut' | 'restore'
   spanishVerb: string
-  text: Bilingual<{ summary: string; power: string; network: string; button: string }>
+  text: Bilingual<{
+    summary: string
+    'plan-power': string
+    'plan-network': string
+    power: string
+    network: string
+    button: string
+  }>
 }
 
-/** `class cut` and `class restore`: they switch the power or the network of one node in the cluster of every student. */
+/** `class cut` and `class restore`: they switch the power or the network of one node in the clusters of the class. */
 export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: SwitchCommand): Command {
   return defineCommand({
     aliases: { es: [spanishVerb] },
     role: 'anyone',
-    risk: 'changes',
+    risk: verb === 'cut' ? 'endangers' : 'changes',
     cluster: false,
     args: z.object({
       node: arg.choice(['pve1', 'pve2', 'pve3']),
@@ -31,6 +42,9 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
         args: { node: 'Node of the practice clusters', what: 'power or network' },
         words: {
           ...text.en,
+          lessons: 'Open lessons (students)',
+          leftOut: 'Left out, because they are in a challenge or an exam',
+          interrupts: 'A lesson that needs {node} cannot be passed until the student has brought the node back.',
           count: 'Practice clusters',
           failed: 'Not changed, because the cluster did not start: {names}',
         },
@@ -41,6 +55,9 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
         args: { node: 'Nodo de los clústeres de práctica', what: 'power (energía) o network (red)' },
         words: {
           ...text.es,
+          lessons: 'Lecciones abiertas (estudiantes)',
+          leftOut: 'No se incluyen, porque están en un reto o un examen',
+          interrupts: 'Una lección que necesite {node} no se puede aprobar hasta que el estudiante recupere el nodo.',
           count: 'Clústeres de práctica',
           failed: 'Sin cambios, porque el clúster no inició: {names}',
         },
@@ -53,15 +70,26 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
     ],
     async plan({ args: { node, what }, asker, say, services }) {
       const teaching = await requireTeacher(services, asker)
+      const students = teaching.students()
+      const affected = students.filter(({ progress }) => !isBeingGraded(progress))
+      const gradedNames = students.filter(({ progress }) => isBeingGraded(progress)).map(({ name }) => name)
+      const describeLeftOut = (names: string[]): Field[] => optionalField(say('leftOut'), names.join(', '))
+
+      // The plan has no state: students change their lessons all the time, and each change would ask the teacher again.
       return act({
-        title: say('summary'),
-        shows: [],
+        title: say(`plan-${what}`, { node, count: affected.length }),
+        shows: [
+          ...optionalField(say('lessons'), listOpenLessons(affected, teaching.lessons, asker.language)),
+          ...describeLeftOut(gradedNames),
+        ],
+        warnings: verb === 'cut' ? [say('interrupts', { node })] : [],
         explain: { shell: [], clicks: [] },
-        async act() {
-          const { changedCount, failedNames } = await teaching.changeAll({ kind: `${verb}-${what}`, node })
+        async act(once) {
+          const result = await teaching.switchAll({ verb, what, node }, { teacher: asker.identity, once })
+          const { changedCount, leftOutNames, failedNames } = result
           const card = {
             title: say(what, { node }),
-            fields: [{ name: say('count'), value: String(changedCount) }],
+            fields: [{ name: say('count'), value: String(changedCount) }, ...describeLeftOut(leftOutNames)],
             actions: [commandButton(`class ${opposite} ${node} ${what}`, say('button'))],
           }
           if (failedNames.length === 0) return card
@@ -70,4 +98,13 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
       })
     },
   })
+}
+
+/** Lists them as `1. Why converge (12), 3. Storage (2)`. */
+function listOpenLessons(students: readonly StudentRecord[], lessons: readonly Lesson[], language: Language): string {
+  const openTitles = students.map(({ progress }) => findOpenTitle(progress, lessons, language))
+  return numberTitles(lessons, language)
+    .filter((title) => openTitles.includes(title))
+    .map((title) => `${title} (${openTitles.filter((open) => open === title).length})`)
+    .join(', ')
 }

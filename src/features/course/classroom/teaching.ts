@@ -1,10 +1,30 @@
 /** What the `class` commands share. */
+
 import type { Asker, Services } from '../../../core/command.ts'
 import { Refused } from '../../../core/errors.ts'
+import type { ListedMessage } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { Lesson } from '../lesson.ts'
-import type { HardwareChange } from './starting-state.ts'
 import type { StudentRecord } from './student-files.ts'
+
+export interface ClassSwitch {
+  verb: 'cut' | 'restore'
+  what: 'power' | 'network'
+  node: string
+}
+
+/** Who does something to the class. A repeated event has the same `once`, so students get one card for it. */
+export interface TeacherAct {
+  teacher: Identity
+  once: string
+}
+
+export interface SwitchResult {
+  changedCount: number
+  /** These students are in a challenge or an exam. */
+  leftOutNames: string[]
+  failedNames: string[]
+}
 
 export interface Teaching {
   /** The number of students that the class has room for. */
@@ -14,8 +34,12 @@ export interface Teaching {
   isTeacher(identity: Identity): Promise<boolean>
   /** Sorted by name. */
   students(): StudentRecord[]
-  /** Makes the change in the cluster of every student. */
-  changeAll(change: HardwareChange): Promise<{ changedCount: number; failedNames: string[] }>
+  /** Makes the change in the cluster of every student who is not being graded, and gives them a card about it. */
+  switchAll(change: ClassSwitch, act: TeacherAct): Promise<SwitchResult>
+  /** Posts the text in the conversation of every student, without starting their clusters. Returns their number. */
+  announce(text: string, act: TeacherAct): Promise<number>
+  /** The lines and cards of a student's course that have changed after `seq`, oldest change first. */
+  readChat(student: Identity, seq: number): Promise<ListedMessage[]>
   /** Deletes the student's cluster and progress. */
   remove(identity: Identity): Promise<void>
 }

@@ -3,7 +3,7 @@ import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
 import { shortJobId } from '../../../core/job-id.ts'
 import { fill } from '../../../core/language.ts'
-import type { Field, Message, TextFile } from '../../../core/message.ts'
+import type { AttachedFile, Field, Message } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import { formatDay, formatDuration, moment, plainMoments } from '../../../core/time.ts'
 import type { Outcome } from '../../../core/worker.ts'
@@ -258,7 +258,11 @@ function describeHaPhases(report: DrillReport): string | undefined {
 }
 
 /** The report as Markdown for a ticket, and as JSON for programs. */
-export const reportFiles = (report: DrillReport, reader: ReportReader, history: readonly DrillReport[]): TextFile[] => [
+export const reportFiles = (
+  report: DrillReport,
+  reader: ReportReader,
+  history: readonly DrillReport[],
+): AttachedFile[] => [
   { name: `${report.id}.md`, text: reportMarkdown(report, reader, history) },
   { name: `${report.id}.json`, text: reportJson(report, history) },
 ]

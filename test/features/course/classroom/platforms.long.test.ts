@@ -90,6 +90,38 @@ test('Discord: a lesson in direct messages, while the channel stays real', async
   expect(textOf(await card(/9000/, 'ops'))).not.toContain('SIMULATED')
   await discord.slash('class export', {}, direct)
   expect((await card(/Results of the class/)).files).toEqual(['results.csv'])
+  await discord.slash('class export', { what: 'grades' }, direct)
+  expect((await card(/Gradebook of the class/)).files).toEqual(['grades.xlsx'])
   expect(real.cluster.nodes.flatMap(({ tasks }) => tasks)).toEqual([])
   expect(discord.violations).toEqual([])
+})
+
+test('a teacher in Discord reads the course of a student in Slack, who has been told so', async () => {
+  await cardWith(slack, await slack.dm('ana'), 'Tu docente puede leer tu curso')
+  await discord.slash('class chat', { student: `slack:${slack.users.ana}` }, { user: 'eva', channel: 'dm-eva' })
+
+  const chat = await until(
+    () =>
+      discord
+        .messages('dm-eva')
+        .map(textOf)
+        .find((text) => text.includes('Chat of')),
+    'the chat',
+  )
+  expect(chat).toMatch(/: learn cut pve2\n.*pve2 fuera de línea/s)
+  expect(discord.violations).toEqual([])
+})
+
+test('grades that are asked for in a channel are shown to the teacher alone', async () => {
+  await discord.slash('class grades', {}, { user: 'eva', channel: 'ops' })
+  await discord.until(() => discord.ephemerals('eva').some((one) => textOf(one).includes('Grades of the class')))
+  expect(discord.messages('ops').map(textOf).join()).not.toContain('Grades of the class')
+  expect(discord.violations).toEqual([])
+})
+
+test("a teacher's message reaches the direct messages in Slack", async () => {
+  await discord.slash('class say', { text: 'Five minutes left, @everyone' }, { user: 'eva', channel: 'ops' })
+  const card = await cardWith(slack, await slack.dm('ana'), 'Mensaje de')
+  expect(read(card)).toContain('Five minutes left, @everyone')
+  expect(slack.violations).toEqual([])
 })

@@ -7,11 +7,15 @@ import { courseKind } from '../hooks/use-course.ts'
 import { html } from '../html.ts'
 import { usePage } from '../page-context.ts'
 import { hrefOf } from '../route.ts'
+import type { Thread } from '../timeline.ts'
 import type { ApiError, Lab, Member } from '../wire.ts'
 import { LessonPanel } from './lesson.ts'
 import { TeacherPanel } from './teacher.ts'
+import { TeacherNews } from './teacher-news.ts'
 import { teacherWords } from './teacher-texts.ts'
 import { courseWords } from './texts.ts'
+
+const phoneWidth = matchMedia('(max-width: 760px)')
 
 /** A channel that has a panel beside it. */
 export interface Room {
@@ -56,19 +60,37 @@ interface PanelProps {
   room: Room
   speaker: Speaker
   lab: Lab | undefined
+  threads: readonly Thread[]
   post(line: string): Promise<ApiError | undefined>
 }
 
 /** The lesson, or the class for its teacher. Every button sends a command to the chat, where its answer appears. */
-export function Panel({ member, room, speaker, lab, post }: PanelProps): VNode {
+export function Panel({ member, room, speaker, lab, threads, post }: PanelProps): VNode {
   const [fault, setFault] = useState<ApiError>()
   const send = async (line: string): Promise<void> => setFault(await post(line))
-  return html`<section class="panel" aria-label=${room.tab}>
-    ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}
-    ${
-      room.channel === member.channel
-        ? html`<${LessonPanel} course=${lab?.course} personalPin=${member.personalPin} send=${send} />`
-        : html`<${TeacherPanel} speaker=${speaker} send=${send} />`
-    }
-  </section>`
+  const isPhone = usePhone()
+  const isOwnCourse = room.channel === member.channel
+
+  const content = isOwnCourse
+    ? html`<${LessonPanel} course=${lab?.course} personalPin=${member.personalPin} send=${send} />
+        <p class="none">${teacherWords[speaker.language].teacherReads}</p>`
+    : html`<${TeacherPanel} speaker=${speaker} send=${send} post=${post} />`
+
+  // A phone shows the panel in place of the chat, so there it is the main part of the page.
+  return html`<div class="panel-box" role=${isPhone ? 'main' : undefined}>
+      <section class=${isOwnCourse ? 'panel' : 'panel teacher'} aria-label=${room.tab}>
+        ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}${content}
+      </section>
+    </div>
+    ${isOwnCourse && html`<${TeacherNews} threads=${threads} />`}`
+}
+
+function usePhone(): boolean {
+  const [isPhone, setPhone] = useState(phoneWidth.matches)
+  useEffect(() => {
+    const follow = (): void => setPhone(phoneWidth.matches)
+    phoneWidth.addEventListener('change', follow)
+    return () => phoneWidth.removeEventListener('change', follow)
+  }, [])
+  return isPhone
 }

@@ -1,32 +1,77 @@
 import type { VNode } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
-import { errorOf, getAs, type Speaker } from '../api.ts'
+import { useState } from 'preact/hooks'
+import { getAs, type Speaker } from '../api.ts'
 import { ErrorPart } from '../error-part.ts'
 import { html } from '../html.ts'
 import { usePage } from '../page-context.ts'
 import { TablePart } from '../table-part.ts'
 import type { ApiError, Roster } from '../wire.ts'
+import { type ChosenStudent, StudentChat } from './teacher-chat.ts'
+import { useReading } from './teacher-reading.ts'
+import { GradebookTables, ProgressTable } from './teacher-tables.ts'
 import { teacherWords } from './teacher-texts.ts'
 
 const nodes = ['pve1', 'pve2', 'pve3']
-const everyMs = 2000
+const views = ['progress', 'gradebook'] as const
 
-export function TeacherPanel({ speaker, send }: { speaker: Speaker; send(line: string): void }): VNode | null {
+/** The limit of `class say`. */
+const maxMessageLength = 500
+
+/** A line has no escapes, so a message is put between quotes that it does not contain. */
+const quotePairs = ['""', '«»', '“”', '‘’', '``', "''"]
+
+type Post = (line: string) => Promise<ApiError | undefined>
+
+interface TeacherProps {
+  speaker: Speaker
+  send(line: string): void
+  post: Post
+}
+
+export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
   const words = teacherWords[usePage().language]
-  const { roster, fault } = useRoster(speaker)
-  if (fault) return html`<${ErrorPart} error=${fault} alert=${true} />`
-  if (!roster) return null
+  const { value: roster, fault } = useReading(() => getAs<Roster>(speaker, '/api/classroom/students'), [speaker])
+  const [view, setView] = useState<(typeof views)[number]>('progress')
+  const [student, setStudent] = useState<ChosenStudent>()
+
+  if (student)
+    return html`<${StudentChat} speaker=${speaker} student=${student} onClose=${() => setStudent(undefined)} />`
+
+  const faultPart = html`${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
+  if (!roster) return faultPart
+
   const { invitation, table, size, personalPins } = roster
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
   const button = (label: string, line: string): VNode =>
     html`<button type="button" class="button" onClick=${() => send(line)}>${label}</button>`
-  // The personal PINs are folded away, because this page may be on the projector.
+
+  function renderStudents(): VNode {
+    if (table.rows.length === 0) return html`<p class="none">${words.nobody}</p>`
+    if (view === 'gradebook') return html`<${GradebookTables} speaker=${speaker} onChoose=${setStudent} />`
+    return html`<p class="none">${words.chooseName}</p><${ProgressTable} roster=${roster} onChoose=${setStudent} />`
+  }
+
+  // The grades and the personal PINs are not shown at first, because this page may be on the projector.
   return html`
+    ${faultPart}
     ${invitation && html`<p class="invitation">${words.joinAt}<strong>${invitation.url}</strong><strong>PIN ${invitation.pin}</strong></p>`}
-    <h2>${words.places(table.rows.length, size)}</h2>
-    ${table.rows.length === 0 ? html`<p class="none">${words.nobody}</p>` : html`<${TablePart} table=${table} showsAllRows />`}
-    <div class="actions">${button(words.export, 'class export')}</div>
+    <${MessageForm} post=${post} />
+    <div class="toolbar">
+      <h2>${words.places(table.rows.length, size)}</h2>
+      <div class="segments"><div>${views.map(
+        (name) =>
+          html`<button type="button" aria-pressed=${name === view} onClick=${() => setView(name)}>${words[name]}</button>`,
+      )}</div></div>
+    </div>
+    ${renderStudents()}
+    <div class="actions">
+      ${button(words.exportGrades, `class export grades tz:${timeZone}`)}${button(words.exportResults, 'class export')}
+    </div>
     <h3>${words.forAll}</h3>
-    ${nodes.map((node) => html`<div class="actions">${button(words.cut(node), `class cut ${node}`)}${button(words.restore(node), `class restore ${node}`)}</div>`)}
+    <div class="node-switches">${nodes.map(
+      (node) =>
+        html`<div class="actions">${button(words.cut(node), `class cut ${node}`)}${button(words.restore(node), `class restore ${node}`)}</div>`,
+    )}</div>
     ${
       personalPins.length > 0 &&
       html`<details><summary>${words.personalPins}</summary>
@@ -34,17 +79,34 @@ export function TeacherPanel({ speaker, send }: { speaker: Speaker; send(line: s
     }`
 }
 
-function useRoster(speaker: Speaker): { roster?: Roster; fault?: ApiError } {
-  const [state, setState] = useState({})
-  useEffect(() => {
-    const read = (): Promise<void> =>
-      getAs<Roster>(speaker, '/api/classroom/students').then(
-        (roster) => setState({ roster }),
-        (thrown) => setState({ fault: errorOf(thrown) }),
-      )
-    const timer = setInterval(read, everyMs)
-    void read()
-    return () => clearInterval(timer)
-  }, [speaker])
-  return state
+/** The text stays in its field if it could not be sent. */
+function MessageForm({ post }: { post: Post }): VNode {
+  const words = teacherWords[usePage().language]
+  const [text, setText] = useState('')
+  const [fault, setFault] = useState<ApiError>()
+  const [isSending, setSending] = useState(false)
+
+  async function submit(event: Event): Promise<void> {
+    event.preventDefault()
+    setSending(true)
+    const failure = await post(`class say ${quote(text.trim())}`)
+
+    setSending(false)
+    setFault(failure)
+    if (!failure) setText('')
+  }
+
+  const label = words.message(maxMessageLength)
+  const onInput = (event: Event): void => setText((event.target as HTMLInputElement).value)
+  return html`<form class="message-form" onSubmit=${submit}>
+      <label class="none" for="class-message">${label}</label>
+      <input type="text" id="class-message" autocomplete="off" maxlength=${maxMessageLength} value=${text} onInput=${onInput} />
+      <button class="button" disabled=${isSending || text.trim() === ''}>${words.sendToAll}</button>
+    </form>
+    ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
+}
+
+function quote(text: string): string {
+  const pair = quotePairs.find((marks) => !text.includes(marks[1]!))
+  return pair ? `${pair[0]}${text}${pair[1]}` : `"${text.replaceAll('"', '”')}"`
 }

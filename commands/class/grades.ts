@@ -1,0 +1,82 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { answer, answerPrivately, defineCommand } from '../../src/core/command.ts'
+import { commandButton } from '../../src/core/message.ts'
+import { findStudent, studentRefusals } from '../../src/features/course/classroom/find-student.ts'
+import {
+  classGradesTable,
+  explainSigns,
+  gradeStudent,
+  studentGradesTable,
+} from '../../src/features/course/classroom/gradebook.ts'
+import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
+
+export default defineCommand({
+  aliases: { es: ['notas', 'calificaciones'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({ student: arg.text({ longest: 100 }).optional() }),
+  positionals: ['student'],
+  text: {
+    en: {
+      summary: 'Show the grades of the class, or the hints, wrong answers and minutes of one student',
+      args: { student: 'Name or account of the student. Default: all' },
+      words: {
+        title: 'Grades of the class',
+        ofStudent: 'Grades of {name}',
+        none: 'Nobody has started the course yet.',
+        order: 'The grades are out of 10, in the order of the lessons.',
+        details: 'For hints, wrong answers and minutes: `/pve class grades NAME`',
+        mean: 'Mean',
+        meanRule: 'The mean is that of the required lessons, without the exam. A lesson without a grade counts as 0.',
+        export: 'Export gradebook',
+      },
+      refusals: studentRefusals.en,
+    },
+    es: {
+      summary: 'Mostrar las notas de la clase, o las pistas, respuestas incorrectas y minutos de un estudiante',
+      args: { student: 'Nombre o cuenta del estudiante. Por defecto: todos' },
+      words: {
+        title: 'Notas de la clase',
+        ofStudent: 'Notas de {name}',
+        none: 'Nadie ha empezado el curso todavía.',
+        order: 'Las notas son sobre 10 y siguen el orden de las lecciones.',
+        details: 'Para ver pistas, respuestas incorrectas y minutos: `/pve class grades NAME`',
+        mean: 'Promedio',
+        meanRule: 'El promedio es el de las lecciones obligatorias, sin el examen. Una lección sin nota cuenta como 0.',
+        export: 'Exportar notas',
+      },
+      refusals: studentRefusals.es,
+    },
+  },
+  examples: [
+    { say: 'class grades', refuses: 'no-class' },
+    { say: 'class grades ana', refuses: 'no-class' },
+  ],
+  async plan({ args, asker, say, services }) {
+    const teaching = await requireTeacher(services, asker)
+    const { lessons } = teaching
+    const { language } = asker
+
+    if (args.student !== undefined) {
+      const row = gradeStudent(findStudent(teaching, args.student), lessons)
+      return answerPrivately({
+        title: say('ofStudent', { name: row.name }),
+        text: say('meanRule'),
+        fields: [{ name: say('mean'), value: row.mean.toFixed(1) }],
+        table: studentGradesTable(row, lessons, language),
+      })
+    }
+
+    const rows = teaching.students().map((student) => gradeStudent(student, lessons))
+    if (rows.length === 0) return answer({ title: say('title'), text: say('none') })
+
+    return answerPrivately({
+      title: say('title'),
+      text: [say('order'), explainSigns(language).join('; '), say('meanRule'), say('details')].join('\n'),
+      table: classGradesTable(rows, language),
+      actions: [commandButton('class export grades', say('export'))],
+    })
+  },
+})

@@ -1,0 +1,70 @@
+import { shortTitle } from '../../core/cards/order-card.ts'
+import { type Card, CardStage } from '../../core/cards/outbox.ts'
+import type { TypedLine } from '../../core/events.ts'
+import type { ListedMessage } from '../../core/message.ts'
+import { redact } from '../../core/redact.ts'
+import type { Identity } from '../../core/roles.ts'
+import { ChannelLog } from '../../engine/messaging/channel-log.ts'
+import type { Carrier } from '../../engine/messaging/delivery.ts'
+import { courseChannelOf, studentIdOf } from '../../features/course/classroom/conversation.ts'
+import { notice } from '../../features/course/classroom/notices.ts'
+import { languageOf, type StudentRecord } from '../../features/course/classroom/student-files.ts'
+import type { Runtime } from '../runtime.ts'
+
+/**
+ * The chats of the students, for their teachers to read. That of a student in the web chat is their channel. Quorum cannot read
+ * direct messages back from Slack or Discord, so it copies the lines and cards of the course, and nothing else, into such a channel.
+ */
+export class StudentChats {
+  readonly #runtime: Runtime
+  readonly #log: ChannelLog
+
+  constructor(runtime: Runtime) {
+    const { requestRedis, subscriber, prefix, seal, now } = runtime
+    this.#runtime = runtime
+    this.#log = new ChannelLog(requestRedis, subscriber, prefix, seal, now)
+  }
+
+  /** Buttons and forms are left out, so that nothing in the result acts for the student. */
+  async read(student: Identity, seq: number): Promise<ListedMessage[]> {
+    const messages = await this.#log.after(courseChannelOf(student), seq)
+    return messages.map(({ onlyTo: _onlyTo, message: { actions: _actions, form: _form, ...message }, ...listed }) => ({
+      ...listed,
+      message,
+    }))
+  }
+
+  /** Before the first line is copied, the student learns that teachers can read it. */
+  async copyLine(student: StudentRecord, { event, text }: TypedLine): Promise<void> {
+    const { identity } = student
+    if (identity.startsWith('web:')) return
+
+    const { outbox, seal } = this.#runtime
+    const channel = courseChannelOf(identity)
+    const key = `readers-${studentIdOf(identity)}`
+    if (!(await this.#log.has(channel, key))) {
+      const language = languageOf(student)
+      const message = notice('teacher-reads', language)
+      await outbox.put({ key, target: identity, language, student: identity, message, order: CardStage.final })
+    }
+
+    const message = { title: redact(shortTitle(text)), state: 'info' } as const
+    await this.#log.write(channel, { id: `m-${seal.name(event)}`, author: identity, message })
+  }
+
+  /** Copies the cards of the course as the carrier shows them. */
+  follow(carrier: Carrier): Carrier {
+    if (carrier.platform === 'web') return carrier
+
+    const post = carrier.post.bind(carrier)
+    const edit = carrier.edit.bind(carrier)
+    return Object.assign(carrier, {
+      post: (...call: Parameters<typeof post>) => this.#copyCard(call[0]).then(() => post(...call)),
+      edit: (...call: Parameters<typeof edit>) => this.#copyCard(call[0]).then((): unknown => edit(...call)),
+    })
+  }
+
+  async #copyCard({ key, student, message }: Card): Promise<void> {
+    if (student !== undefined) await this.#log.write(courseChannelOf(student), { id: key, author: 'quorum', message })
+  }
+}

@@ -1,0 +1,59 @@
+import type { VNode } from 'preact'
+import { useEffect, useMemo, useRef } from 'preact/hooks'
+import { getAs, type Speaker } from '../api.ts'
+import { ErrorPart } from '../error-part.ts'
+import { html } from '../html.ts'
+import { Icon } from '../icons.ts'
+import { withLocalTimes } from '../local-times.ts'
+import { MessageList } from '../message-list.ts'
+import { type Page, PageContext, usePage } from '../page-context.ts'
+import { merge, type Timeline, threads } from '../timeline.ts'
+import type { Listed } from '../wire.ts'
+import { useReading } from './teacher-reading.ts'
+import { teacherWords } from './teacher-texts.ts'
+
+export interface ChosenStudent {
+  identity: string
+  name: string
+}
+
+interface StudentChatProps {
+  speaker: Speaker
+  student: ChosenStudent
+  onClose(): void
+}
+
+/** The chat of one student as it goes on. The server sends it without buttons and forms. */
+export function StudentChat({ speaker, student: { identity, name }, onClose }: StudentChatProps): VNode {
+  const page = usePage()
+  const words = teacherWords[page.language]
+  const title = words.chatOf(name)
+
+  const read = (previous: Timeline = new Map()): Promise<Timeline> => readChanges(speaker, identity, previous)
+  const { value: timeline, fault } = useReading(read, [speaker, identity])
+  const all = useMemo(() => threads(withLocalTimes(timeline ?? new Map(), page.language)), [timeline, page.language])
+
+  const readOnlyPage = useMemo<Page>(
+    () => ({ ...page, words: { ...page.words, messages: title }, studentName: name, isReadOnly: true }),
+    [page, name],
+  )
+
+  // The name that had the focus is no longer on the page.
+  const backButton = useRef<HTMLButtonElement>(null)
+  useEffect(() => backButton.current?.focus(), [])
+
+  return html`<div class="toolbar">
+      <button type="button" class="button" ref=${backButton} onClick=${onClose}><${Icon} name="back" />${words.back}</button>
+      <h2>${title}</h2><span class="none">${words.readOnly}</span>
+    </div>
+    ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}
+    ${timeline?.size === 0 && html`<p class="none">${words.noMessages}</p>`}
+    <${PageContext.Provider} value=${readOnlyPage}><${MessageList} threads=${all} isThread /><//>`
+}
+
+async function readChanges(speaker: Speaker, student: string, timeline: Timeline): Promise<Timeline> {
+  const after = Math.max(0, ...[...timeline.values()].map(({ seq }) => seq))
+  const query = new URLSearchParams({ student, after: String(after) })
+  const { messages } = await getAs<{ messages: Listed[] }>(speaker, `/api/classroom/chat?${query}`)
+  return messages.length === 0 ? timeline : merge(timeline, messages)
+}

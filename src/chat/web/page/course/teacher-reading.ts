@@ -1,0 +1,40 @@
+import { useEffect, useState } from 'preact/hooks'
+import { errorOf } from '../api.ts'
+import type { ApiError } from '../wire.ts'
+
+const everyMs = 2000
+
+export interface Reading<T> {
+  /** The latest answer. It is kept while a later request fails. */
+  value?: T | undefined
+  fault?: ApiError
+}
+
+/** Calls `read` again and again with its previous result, one call at a time. It begins again when `inputs` change. */
+export function useReading<T>(read: (previous: T | undefined) => Promise<T>, inputs: unknown[]): Reading<T> {
+  const [reading, setReading] = useState<Reading<T>>({})
+
+  useEffect(() => {
+    let timer: ReturnType<typeof setTimeout> | undefined
+    let isStopped = false
+
+    async function poll(previous: T | undefined): Promise<void> {
+      const next: Reading<T> = await read(previous).then(
+        (value) => ({ value }),
+        (thrown) => ({ value: previous, fault: errorOf(thrown) }),
+      )
+      if (isStopped) return
+
+      setReading(next)
+      timer = setTimeout(poll, everyMs, next.value)
+    }
+
+    void poll(undefined)
+    return () => {
+      isStopped = true
+      clearTimeout(timer)
+    }
+  }, inputs)
+
+  return reading
+}

@@ -1,0 +1,95 @@
+import type { ComponentChildren, VNode } from 'preact'
+import { arrangeTable } from '../../../../core/table.ts'
+import { getAs, type Speaker } from '../api.ts'
+import { ErrorPart } from '../error-part.ts'
+import { html } from '../html.ts'
+import { MarkedValue } from '../marked-value.ts'
+import { usePage } from '../page-context.ts'
+import type { Gradebook, GradebookEntry, GradedStudent, Roster } from '../wire.ts'
+import type { ChosenStudent } from './teacher-chat.ts'
+import { useReading } from './teacher-reading.ts'
+import { teacherWords } from './teacher-texts.ts'
+
+/** So many fit on a laptop's screen. Further lessons get another table, so that no column is hidden there. */
+const lessonsPerTable = 13
+
+type Choose = (student: ChosenStudent) => void
+
+export function ProgressTable({ roster, onChoose }: { roster: Roster; onChoose: Choose }): VNode {
+  const words = teacherWords[usePage().language]
+  const { columns, rows } = arrangeTable(roster.table)
+
+  const renderRow = ([first, ...cells]: (typeof rows)[number], index: number): VNode => {
+    const student = { identity: roster.identities[index]!, name: first!.text }
+    return html`<tr key=${student.identity}>
+      <${NameCell} student=${student} onChoose=${onChoose} />
+      ${cells.map((cell) => html`<td><${MarkedValue} mark=${cell} text=${cell.text}>${cell.text}<//></td>`)}
+    </tr>`
+  }
+
+  return html`<${Sheet} label=${words.progress} kind="progress-sheet">
+    <thead><tr>${columns.map((name) => html`<th scope="col">${name}</th>`)}</tr></thead>
+    <tbody>${rows.map(renderRow)}</tbody>
+  <//>`
+}
+
+export function GradebookTables({ speaker, onChoose }: { speaker: Speaker; onChoose: Choose }): VNode | null {
+  const words = teacherWords[usePage().language]
+  const { value: gradebook, fault } = useReading(() => getAs<Gradebook>(speaker, '/api/classroom/grades'), [speaker])
+  if (fault) return html`<${ErrorPart} error=${fault} alert=${true} />`
+  if (!gradebook) return null
+
+  const { titles, signs } = gradebook
+  const firstIndexes = [...titles.keys()].filter((index) => index % lessonsPerTable === 0)
+  return html`<p class="none legend"><strong>${words.cellLegend}</strong>${signs.map((sign) => html`<span>${sign}</span>`)}</p>
+    ${firstIndexes.map((first) => html`<${GradeTable} gradebook=${gradebook} first=${first} onChoose=${onChoose} />`)}
+    <p class="none">${words.meanRule}</p>
+    <ol class="none lesson-titles">${titles.map((title) => html`<li>${title}</li>`)}</ol>`
+}
+
+/** The lessons from the index `first`. The first table also has the mean and the exam. */
+function GradeTable({ gradebook, first, onChoose }: { gradebook: Gradebook; first: number; onChoose: Choose }): VNode {
+  const { language } = usePage()
+  const words = teacherWords[language]
+  const hasTotals = first === 0
+  const titles = gradebook.titles.slice(first, first + lessonsPerTable)
+
+  const renderRow = (student: GradedStudent): VNode => html`<tr key=${student.identity}>
+    <${NameCell} student=${student} onChoose=${onChoose} />
+    ${hasTotals && html`<td class="mean">${student.mean.toFixed(1)}</td><${EntryCell} entry=${student.exam} />`}
+    ${student.lessons.slice(first, first + lessonsPerTable).map((entry) => html`<${EntryCell} entry=${entry} />`)}
+  </tr>`
+
+  return html`<${Sheet} label=${words.gradesOf(first + 1, first + titles.length)} kind="grade-sheet">
+    <thead><tr>
+      <th scope="col">${words.student}</th>
+      ${hasTotals && html`<th scope="col">${words.mean}</th><th scope="col">${words.exam}</th>`}
+      ${titles.map((title, index) => html`<th scope="col" title=${title} aria-label=${title}>${first + index + 1}</th>`)}
+    </tr></thead>
+    <tbody>${gradebook.students.map(renderRow)}</tbody>
+  <//>`
+}
+
+function EntryCell({ entry }: { entry: GradebookEntry }): VNode {
+  const words = teacherWords[usePage().language]
+  const { stage, stageText, sign, hintCount, wrongAnswerCount, minutes } = entry
+  if (stage === 'not-begun') return html`<td class="not-begun" title=${stageText} aria-label=${stageText}>${sign}</td>`
+
+  const state = stage === 'graded' ? words.grade(sign) : stageText
+  const description = `${state}; ${words.effort(hintCount, wrongAnswerCount, minutes)}`
+  return html`<td title=${description} aria-label=${description}>
+    <strong>${sign}</strong><small>${hintCount}·${wrongAnswerCount}·${minutes}</small>
+  </td>`
+}
+
+function NameCell({ student, onChoose }: { student: ChosenStudent; onChoose: Choose }): VNode {
+  const words = teacherWords[usePage().language]
+  return html`<th scope="row">
+    <button type="button" class="student-name" title=${words.chatOf(student.name)} onClick=${() => onChoose(student)}>${student.name}</button>
+  </th>`
+}
+
+/** A table whose names and headings stay in view while it scrolls. */
+function Sheet({ label, kind, children }: { label: string; kind: string; children: ComponentChildren }): VNode {
+  return html`<div class="sheet ${kind}" role="group" aria-label=${label} tabindex="0"><table>${children}</table></div>`
+}

@@ -1,0 +1,28 @@
+/** The end of a student's chat as plain text, which has no button and fits into one message of every chat. */
+import { shortTitle } from '../../../core/cards/order-card.ts'
+import type { Locale } from '../../../core/language.ts'
+import { iconOf, type ListedMessage } from '../../../core/message.ts'
+import { formatTime, plainMoments } from '../../../core/time.ts'
+
+/** Discord takes 4,000 characters in a message, and Slack 3,000 in a block. */
+const maxLength = 2800
+const maxMessages = 20
+
+export function summarizeChat(messages: readonly ListedMessage[], studentName: string, reader: Locale): string {
+  const inPostedOrder = [...messages].sort((a, b) => a.at.localeCompare(b.at))
+  const entries = inPostedOrder.slice(-maxMessages).map((listed) => describeMessage(listed, studentName, reader))
+
+  while (entries.join('\n').length > maxLength) entries.shift()
+  return entries.join('\n')
+}
+
+function describeMessage({ author, at, message }: ListedMessage, studentName: string, reader: Locale): string {
+  const title = shorten(message.title)
+  if (author !== 'quorum') return `${formatTime(Date.parse(at), reader)} ${studentName}: ${title}`
+
+  const heading = `${iconOf(message)} ${title}`
+  const body = message.error?.says ?? message.quote ?? message.text
+  return body ? `${heading}\n    ${shorten(body)}` : heading
+}
+
+const shorten = (text: string): string => shortTitle(plainMoments(text)).replaceAll('`', "'")

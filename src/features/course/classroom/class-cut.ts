@@ -1,0 +1,27 @@
+/** Follows what becomes of a failure that the teacher has caused in a student's cluster. */
+import type { Progress } from './student.ts'
+import type { StudentRecord } from './student-files.ts'
+
+/** Stored as JSON. */
+export interface ClassCut {
+  clusterId: string
+  /** The nodes that have not been online since the cut. */
+  downNodes: string[]
+}
+
+/** `replaced`: the student has reset the cluster, or has opened another lesson, before its nodes were back. */
+export type Recovery = 'not-cut' | 'down' | 'recovered' | 'replaced'
+
+/** A failure would spoil their grade, and a repair would do their work. */
+export const isBeingGraded = ({ part }: Progress): boolean => part === 'challenge' || part === 'exam'
+
+export function addCutNode({ classCut, clusterId }: StudentRecord, node: string): ClassCut {
+  const earlierNodes = classCut?.clusterId === clusterId ? classCut.downNodes : []
+  return { clusterId, downNodes: [...new Set([...earlierNodes, node])].sort() }
+}
+
+export function judgeRecovery({ classCut, clusterId }: StudentRecord): Recovery {
+  if (!classCut) return 'not-cut'
+  if (classCut.downNodes.length === 0) return 'recovered'
+  return classCut.clusterId === clusterId ? 'down' : 'replaced'
+}

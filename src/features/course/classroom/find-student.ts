@@ -1,0 +1,43 @@
+import { plain } from '../../../core/cards/plain.ts'
+import { Refused } from '../../../core/errors.ts'
+import type { StudentRecord } from './student-files.ts'
+import { type Teaching, teacherRefusals } from './teaching.ts'
+
+const maxListedMatches = 8
+
+/**
+ * Finds a student by account, by name, or by a part of the name that no other student has. Case and accents do not count.
+ * @throws Refused `unknown-student`, `several-students`
+ */
+export function findStudent(teaching: Teaching, given: string): StudentRecord {
+  const students = teaching.students()
+  const byAccount = students.find(({ identity }) => identity === given)
+  if (byAccount) return byAccount
+
+  const byName = students.filter(({ name }) => plain(name) === plain(given))
+  const matches = byName.length > 0 ? byName : students.filter(({ name }) => plain(name).includes(plain(given)))
+  if (matches.length === 1) return matches[0]!
+  if (matches.length === 0) throw new Refused('unknown-student', { given })
+
+  const names = matches.slice(0, maxListedMatches).map(({ name, identity }) => `${name} (${identity})`)
+  throw new Refused('several-students', { given, names: names.join(', ') })
+}
+
+export const studentRefusals = {
+  en: {
+    ...teacherRefusals.en,
+    'unknown-student': { says: 'The class has no student {given}.', hint: '/pve class progress' },
+    'several-students': {
+      says: 'Several students match {given}, such as: {names}',
+      hint: 'Give the whole name, or the account.',
+    },
+  },
+  es: {
+    ...teacherRefusals.es,
+    'unknown-student': { says: 'En la clase no está {given}.', hint: '/pve class progress' },
+    'several-students': {
+      says: 'Varios estudiantes coinciden con {given}, por ejemplo: {names}',
+      hint: 'Indica el nombre completo o la cuenta.',
+    },
+  },
+}

@@ -1,0 +1,48 @@
+/** The cards that students get when their teacher does something to the whole class. */
+import { fill, type Language } from '../../../core/language.ts'
+import type { Message } from '../../../core/message.ts'
+import type { ClassSwitch } from './teaching.ts'
+
+const texts = {
+  en: {
+    unnamed: 'your teacher',
+    message: 'Message from {teacher}',
+    'cut-power': 'Power of {node} cut by {teacher}',
+    'cut-network': 'Network of {node} cut by {teacher}',
+    'restore-power': 'Power of {node} switched on by {teacher}',
+    'restore-network': 'Network of {node} connected by {teacher}',
+    cut: 'This is an exercise for the class, and you have broken nothing. See what it does with `/pve status`. To bring the node back: `/pve learn restore {node}`. To begin the lesson again: `/pve learn reset`.',
+    restore:
+      'A node needs a few seconds to come back. Watch it with `/pve status`. If it stays offline: `/pve learn restore {node}`.',
+  },
+  es: {
+    unnamed: 'tu docente',
+    message: 'Mensaje de {teacher}',
+    'cut-power': 'Energía de {node} cortada por {teacher}',
+    'cut-network': 'Red de {node} cortada por {teacher}',
+    'restore-power': 'Energía de {node} conectada por {teacher}',
+    'restore-network': 'Red de {node} conectada por {teacher}',
+    cut: 'Es un ejercicio para la clase: no dañaste nada. Mira su efecto con `/pve status`. Para recuperar el nodo: `/pve learn restore {node}`. Para empezar la lección otra vez: `/pve learn reset`.',
+    restore:
+      'Un nodo tarda unos segundos en volver. Obsérvalo con `/pve status`. Si sigue fuera de línea: `/pve learn restore {node}`.',
+  },
+}
+
+/** The teacher of `quorum class` has no name. */
+export type TeacherCard = (language: Language, teacherName: string | undefined) => Message
+
+export function announcementCard(quote: string): TeacherCard {
+  return (language, teacher = texts[language].unnamed) => ({
+    title: fill(texts[language].message, { teacher }),
+    state: 'info',
+    quote,
+  })
+}
+
+export function switchCard({ verb, what, node }: ClassSwitch): TeacherCard {
+  return (language, teacher = texts[language].unnamed) => ({
+    title: fill(texts[language][`${verb}-${what}`], { node, teacher }),
+    state: verb === 'cut' ? 'warning' : 'info',
+    text: fill(texts[language][verb], { node }),
+  })
+}

@@ -1,0 +1,72 @@
+/**
+ * The gradebook as an .xlsx file. A CSV file cannot serve every reader: its separator and its decimal mark depend on the region of
+ * their computer, and a spreadsheet guesses the type of each cell. A workbook states the types.
+ */
+import type { Cell, Row } from 'write-excel-file/node'
+import { fill, type Locale } from '../../../core/language.ts'
+import { toWallClock } from '../../../core/parsing/values/wall-clock.ts'
+import type { Lesson } from '../lesson.ts'
+import { type Entry, type GradebookRow, gradebookWords } from './gradebook.ts'
+import { numberTitles } from './results.ts'
+
+const sheetWords = {
+  en: { details: 'Details', account: 'Account', stage: 'State', passedAt: 'Guided part passed ({tz})' },
+  es: { details: 'Detalle', account: 'Cuenta', stage: 'Estado', passedAt: 'Parte guiada aprobada ({tz})' },
+}
+
+/** The first sheet has a row of grades for each student. The second has a row for each student and lesson. */
+export async function writeWorkbook(
+  students: readonly GradebookRow[],
+  lessons: readonly Lesson[],
+  { language, tz }: Locale,
+): Promise<Buffer> {
+  const words = { ...gradebookWords[language], ...sheetWords[language] }
+  const titles = numberTitles(lessons, language)
+
+  const gradeHeadings = [words.student, words.account, words.mean, words.exam, ...titles]
+  const gradeRows = students.map(({ name, identity, mean, exam, lessons: entries }) => [
+    textCell(name),
+    textCell(identity),
+    ...[mean, exam.grade, ...entries.map(({ grade }) => grade)].map(gradeCell),
+  ])
+
+  const countHeadings = [words.grade, words.hints, words.wrongAnswers, words.minutes]
+  const detailHeadings = [words.student, words.lesson, words.stage, ...countHeadings, fill(words.passedAt, { tz })]
+  const detailRows = students.flatMap(({ name, lessons: entries, exam }) =>
+    [...entries, exam].map((entry, index) => [
+      textCell(name),
+      textCell(titles[index] ?? words.exam),
+      textCell(words.stages[entry.stage]),
+      ...entryCells(entry, tz),
+    ]),
+  )
+
+  // The library is loaded with the first export, so that it costs no memory in a class that makes none.
+  const { default: writeExcelFile } = await import('write-excel-file/node')
+  return writeExcelFile([
+    layOutSheet(words.grades, gradeHeadings, gradeRows, [32, 28]),
+    layOutSheet(words.details, detailHeadings, detailRows, [32, 44, 36]),
+  ]).toBuffer()
+}
+
+function layOutSheet(sheet: string, headings: string[], rows: Row[], firstWidths: number[]) {
+  const header: Row = headings.map((value) => ({ value, fontWeight: 'bold', wrap: true, alignVertical: 'top' }))
+  const columns = headings.map((_, index) => ({ width: firstWidths[index] ?? 20 }))
+  return { sheet, data: [header, ...rows], columns, stickyRowsCount: 1, stickyColumnsCount: 1 }
+}
+
+function entryCells({ stage, grade, hintCount, wrongAnswerCount, minutes, passedAt }: Entry, tz: string): Row {
+  if (stage === 'not-begun') return []
+  return [gradeCell(grade), hintCount, wrongAnswerCount, minutes, timeCell(passedAt, tz)]
+}
+
+/** The format `@` keeps a name such as `=1+1` or `007` a text also after somebody has edited its cell. */
+const textCell = (value: string): Cell => ({ value, type: String, format: '@' })
+
+const gradeCell = (value: number | undefined): Cell => (value === undefined ? null : { value, format: '0.0' })
+
+/** The times of a workbook have no zone, and the library writes a date as UTC. So it is given what the local clock showed. */
+function timeCell(iso: string | undefined, tz: string): Cell {
+  if (iso === undefined) return null
+  return { value: new Date(toWallClock(Date.parse(iso), tz)), format: 'yyyy-mm-dd hh:mm' }
+}

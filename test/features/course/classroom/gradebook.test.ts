@@ -1,0 +1,112 @@
+import { strFromU8, unzipSync } from 'fflate'
+import { expect, test } from 'vitest'
+import { filesOf, render as renderDiscord } from '../../../../src/chat/discord/render.ts'
+import { uploadsOf } from '../../../../src/chat/slack/files.ts'
+import { render as renderSlack } from '../../../../src/chat/slack/render.ts'
+import type { Message } from '../../../../src/core/message.ts'
+import { classGradesTable, gradeStudent } from '../../../../src/features/course/classroom/gradebook.ts'
+import { progressTable, resultsCsv } from '../../../../src/features/course/classroom/results.ts'
+import type { LessonResult } from '../../../../src/features/course/classroom/student.ts'
+import type { StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
+import { announcementCard } from '../../../../src/features/course/classroom/teacher-cards.ts'
+import { writeWorkbook } from '../../../../src/features/course/classroom/workbook.ts'
+import type { Lesson } from '../../../../src/features/course/lesson.ts'
+import { finishedStudent, gradedResult, passedAt, studentWith } from './graded-students.ts'
+
+const makeLessons = (count: number) =>
+  Array.from({ length: count }, (_, i) => ({ id: `l${i + 1}`, title: { en: 'Votes', es: 'Votación' } }) as Lesson)
+
+const lessons = makeLessons(2)
+const counts = { checkCount: 1, hintCount: 0 }
+const look = { language: 'en' } as const
+
+test.each<[string, LessonResult | undefined]>([
+  ['not-begun', undefined],
+  ['begun', counts],
+  ['guided-passed', { ...counts, passedAt }],
+  ['in-challenge', { ...counts, passedAt, challenge: { seed: 1, hintCount: 0, givenLines: [] } }],
+])('a lesson that is %s has no grade', (stage, result) => {
+  const student = studentWith('Ana', { results: result ? { l1: result } : {} })
+  expect(gradeStudent(student, lessons).lessons[0]).toMatchObject({ stage, grade: undefined })
+})
+
+test('a graded lesson has the hints and wrong answers of both parts, and its minutes', () => {
+  const { lessons: entries, exam } = gradeStudent(studentWith('Ana', { results: { l1: gradedResult(1, 12) } }), lessons)
+  expect(entries[0]).toMatchObject({ stage: 'graded', grade: 8, hintCount: 2, wrongAnswerCount: 2, minutes: 12 })
+  expect(exam.stage).toBe('not-begun')
+})
+
+test('the progress table keeps its first five columns, and counts the hints of a challenge', () => {
+  const student = studentWith('Ana', { lessonId: 'l2', part: 'challenge', results: { l2: gradedResult(2, 1) } })
+  expect(progressTable([student], lessons, 'en')).toEqual({
+    columns: ['Student', 'Lesson', 'Passed', 'Checks', 'Hints', 'Part', 'Last cut'],
+    rows: [['Ana', '2. Votes', '1/2', '2', '3', 'challenge', '-']],
+  })
+})
+
+test('the CSV of the results has no grades, and keeps its commas and its times in UTC', () => {
+  const student = studentWith('Ana', { results: { l1: gradedResult(1, 12) } }, 'web:ana')
+  expect(resultsCsv([student], lessons, 'en')).toBe(
+    '\uFEFF"Student","Account","Passed","Checks","Hints","Wrong answers","1. Votes","2. Votes"\r\n' +
+      `"Ana","web:ana",1,2,1,2,${passedAt},\r\n`,
+  )
+})
+
+/** Reads cells by their address, such as `A2`: a string if the workbook says that it is text, else a number. */
+async function exportCells(student: StudentRecord, sheet: number, tz = 'UTC'): Promise<Record<string, unknown>> {
+  const files = unzipSync(await writeWorkbook([gradeStudent(student, lessons)], lessons, { language: 'es', tz }))
+  const texts = [...strFromU8(files['xl/sharedStrings.xml']!).matchAll(/<t[^>]*>(.*?)<\/t>/gs)].map(([, text]) => text)
+  const xml = strFromU8(files[`xl/worksheets/sheet${sheet}.xml`]!)
+  expect(xml).not.toContain('<f>')
+
+  const cells = [...xml.matchAll(/<c r="(\w+)"([^>]*)><v>(.*?)<\/v>/g)]
+  return Object.fromEntries(
+    cells.map(([, address, attributes, value]) => [
+      address,
+      attributes!.includes('t="s"') ? texts[Number(value)] : Number(value),
+    ]),
+  )
+}
+
+test.each(['María Peña', '=1+1', '+1', '@SUM(A1)', '007', '1/2', 'Mar 3', 'TRUE', 'a;b,c', 'Paz "Lu"'])(
+  'the name %s is text in the workbook, without an added character',
+  async (name) => {
+    expect((await exportCells(studentWith(name, { results: {} }), 1)).A2).toBe(name)
+  },
+)
+
+test('grades are numbers in the workbook, and a lesson without one is empty', async () => {
+  const student = finishedStudent('Ana', lessons.slice(0, 1))
+  const cells = await exportCells(student, 1)
+  expect(cells).toMatchObject({ C1: 'Promedio', C2: 5, D2: 7.5, E1: '1. Votación', E2: 10 })
+  expect(cells.F2).toBeUndefined()
+})
+
+test("a time in the workbook is a date on the teacher's clock", async () => {
+  const cells = await exportCells(finishedStudent('Ana', lessons), 2, 'America/Guayaquil')
+  const daysSince1900 = (Date.UTC(2026, 2, 3, 21, 5) - Date.UTC(1899, 11, 30)) / 86_400_000
+  expect(cells).toMatchObject({ H1: 'Parte guiada aprobada (America/Guayaquil)', D2: 10, E2: 1, F2: 2, G2: 25 })
+  expect(cells.H2).toBeCloseTo(daysSince1900, 6)
+})
+
+test('Slack and Discord attach the bytes of a workbook, not its preview', () => {
+  const bytes = Buffer.from([0x50, 0x4b, 0xff, 0x00])
+  const files = [{ name: 'grades.xlsx', text: 'preview', base64: bytes.toString('base64') }]
+  const message: Message = { title: 'Grades', state: 'info', files }
+  expect(uploadsOf(message)[0]?.bytes).toEqual(bytes)
+  expect(filesOf(message)[0]?.data).toEqual(bytes)
+})
+
+test('the grades of 60 students fit into one message of Slack', () => {
+  const course = makeLessons(20)
+  const rows = Array.from({ length: 60 }, (_, i) => gradeStudent(finishedStudent(`María Peña ${i}`, course), course))
+  const message: Message = { title: 'Grades', state: 'info', table: classGradesTable(rows, 'en') }
+  expect(JSON.stringify(renderSlack(message, 'c-1', look))).toContain('María Peña 59')
+})
+
+test("a teacher's message is plain text in Slack, and code in Discord", () => {
+  const text = '<!channel> @everyone *now* `/pve learn reset`'
+  const message = announcementCard(text)('en', 'Marta')
+  expect(renderSlack(message, 'c-1', look).blocks[1]).toEqual({ type: 'section', text: { type: 'plain_text', text } })
+  expect(JSON.stringify(renderDiscord(message, 'c-1', look))).toContain(JSON.stringify(`\`\`\`\n${text}\n\`\`\``))
+})

@@ -1,0 +1,146 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { unzipSync } from 'fflate'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { startClass } from '../../../../src/app/class.ts'
+import { readEnvironment } from '../../../../src/config.ts'
+import { StudentFiles } from '../../../../src/features/course/classroom/student-files.ts'
+import { lessons } from '../../../../src/features/course/syllabus.ts'
+import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
+import { findFreePort } from '../../../fixtures/free-port.ts'
+import { barriers } from '../../../fixtures/readable.ts'
+import { TestRedis } from '../../../fixtures/test-redis.ts'
+import { finishedStudent } from './graded-students.ts'
+
+const laptop = { width: 1366, height: 768 }
+const phone = { width: 390, height: 844 }
+const longName = 'María Fernanda Peñaherrera Villavicencio'
+
+let testRedis: TestRedis
+let running: Awaited<ReturnType<typeof startClass>>
+let browser: Browser
+let teacher: Page
+let student: Page
+const pageErrors: string[] = []
+
+async function open(path: string, viewport: typeof laptop): Promise<Page> {
+  const page = await browser.newPage({ locale: 'es-EC', timezoneId: 'America/Guayaquil', viewport })
+  page.on('pageerror', ({ message }) => pageErrors.push(message))
+  await page.goto(running.web + path)
+  return page
+}
+
+async function showPanel(viewport: typeof laptop): Promise<void> {
+  await teacher.setViewportSize(viewport)
+  if (viewport === phone) await teacher.locator('.tabs').getByText('Clase').click()
+}
+
+const measureHiddenWidth = (selector: string): Promise<number> =>
+  teacher.locator(selector).evaluate((box) => box.scrollWidth - box.clientWidth)
+
+describe.skipIf(!hasBrowser)("the teacher's page with 30 students", { timeout: 120_000 }, () => {
+  beforeAll(async () => {
+    testRedis = await TestRedis.start()
+    const files = new StudentFiles(join(testRedis.folder, 'students'), () => {})
+    await files.readRecords()
+    const names = [longName, ...Array.from({ length: 28 }, (_, index) => `Estudiante ${index + 1}`)]
+    for (const name of names) await files.saveRecord(finishedStudent(name, lessons))
+
+    const environment = readEnvironment({
+      REDIS_URL: testRedis.redis.url,
+      QUORUM_DATA: testRedis.folder,
+      LOG_LEVEL: 'error',
+    })
+    const listen = { host: '127.0.0.1', port: await findFreePort() }
+    running = await startClass({ environment, listen, publicUrl: `http://127.0.0.1:${listen.port}`, size: 30 })
+    browser = await startBrowser()
+
+    student = await open('/join', phone)
+    await student.getByLabel('Tu nombre').fill('Ana')
+    await student.getByLabel('PIN').fill(running.pin)
+    await student.getByRole('button', { name: 'Entrar' }).click()
+    await student.getByText('Tu docente puede leer el chat de este curso.').waitFor()
+    await student.getByRole('button', { name: 'Empezar el curso' }).click()
+
+    teacher = await open(`/teach?key=${running.teacherKey}`, laptop)
+    await teacher.getByRole('button').click()
+  }, 120_000)
+
+  afterAll(async () => {
+    await browser?.close()
+    await running?.close()
+    await testRedis?.close()
+    expect(pageErrors).toEqual([])
+  })
+
+  test('a laptop shows every column of the progress and of the gradebook', async () => {
+    await teacher.getByRole('row', { name: /^Ana 1\. / }).waitFor()
+    expect(await measureHiddenWidth('.progress-sheet')).toBe(0)
+    expect(await barriers(teacher)).toEqual([])
+
+    await teacher.getByRole('button', { name: 'Notas', exact: true }).click()
+    const row = teacher.getByRole('row', { name: longName })
+    await row.getByRole('cell', { name: 'nota 8; pistas: 2, respuestas incorrectas: 2, minutos: 26' }).waitFor()
+    expect(await row.getByRole('cell').count()).toBe(lessons.length + 2)
+    expect(await measureHiddenWidth('.grade-sheet')).toBe(0)
+    expect(await barriers(teacher)).toEqual([])
+  })
+
+  test('on a phone the names stay in view while the grades scroll', async () => {
+    await showPanel(phone)
+    await teacher.locator('.grade-sheet').evaluate((box) => box.scrollTo(box.scrollWidth, 0))
+
+    const name = await teacher.getByRole('button', { name: 'Ana', exact: true }).boundingBox()
+    expect(name!.x).toBeGreaterThan(0)
+    expect(await measureHiddenWidth('.panel')).toBe(0)
+    expect(await barriers(teacher)).toEqual([])
+  })
+
+  test("the gradebook is downloaded as a workbook in the browser's time zone", async () => {
+    await showPanel(laptop)
+    await teacher.getByRole('button', { name: 'Exportar notas (.xlsx)' }).click()
+    const [download] = await Promise.all([teacher.waitForEvent('download'), teacher.getByLabel('Descargar').click()])
+
+    const texts = Buffer.from(unzipSync(await readFile(await download.path()))['xl/sharedStrings.xml']!).toString()
+    expect(download.suggestedFilename()).toBe('notas.xlsx')
+    expect(texts).toContain(longName)
+    expect(texts).toContain('America/Guayaquil')
+  })
+
+  test.each([laptop, phone])("at $width px a student's chat is shown live, with nothing to click", async (viewport) => {
+    await showPanel(viewport)
+    await teacher.getByRole('button', { name: 'Ana', exact: true }).click()
+    const chat = teacher.getByRole('region', { name: 'Chat de Ana' })
+    await chat
+      .getByRole('heading', { name: /Por qué converger/ })
+      .first()
+      .waitFor()
+
+    const line = `vm show missing${viewport.width}`
+    await student.locator('.entry').fill(line)
+    await student.locator('.entry').press('Enter')
+    await chat.locator('.said', { hasText: line }).waitFor()
+
+    expect(await chat.locator('.command, .actions, form, a[href^="#"]').count()).toBe(0)
+    expect(await barriers(teacher)).toEqual([])
+    await teacher.getByRole('button', { name: 'Volver a la clase' }).click()
+  })
+
+  test.each([laptop, phone])('a message from $width px is text on a phone that shows the lesson', async (viewport) => {
+    const text = `<b>${viewport.width}</b> "ya" 'tis \`/pve learn reset\` --explain @everyone`
+    await student.locator('.tabs').getByText('Lección').click()
+    await showPanel(viewport)
+    await teacher.getByLabel('Mensaje para todos').fill(text)
+    await teacher.getByRole('button', { name: 'Enviar a todos' }).click()
+
+    const news = student.getByRole('complementary', { name: 'De tu docente' })
+    await news.getByText(text).waitFor()
+    expect(await student.locator('.quote').last().textContent()).toBe(text)
+    expect(await student.locator('.quote *').count()).toBe(0)
+    expect(await barriers(student)).toEqual([])
+
+    await news.getByRole('button', { name: 'Cerrar' }).click()
+    await news.waitFor({ state: 'hidden' })
+  })
+})
