@@ -24,7 +24,7 @@ export interface Verdict {
 }
 
 /** Each headline once, nothing that is not true. `early`: looks began before the first master's first round. */
-export function compare({ expected }: Scenario, told: readonly Told[], early = false): Verdict {
+export function compare({ expected, frames }: Scenario, told: readonly Told[], early = false): Verdict {
   const left = [...told]
   const missed: Expected[] = []
   const hidden: Expected[] = []
@@ -36,7 +36,18 @@ export function compare({ expected }: Scenario, told: readonly Told[], early = f
     else if (one.hidden !== undefined || (one.early && !early)) hidden.push(one)
     else missed.push(one)
   }
-  return { missed, hidden, invented: left.filter((one) => !isTrue(one, told)), matched: told.length - left.length }
+  const invented = left.filter((one) => !isTrue(one, told) && !isThereFromStart(one, told, frames))
+  return { missed, hidden, invented, matched: told.length - left.length }
+}
+
+const faultyStates: Record<string, string> = { 'guest.error': 'error', 'guest.no-target': 'recovery' }
+
+/** The log has no headline for the state in which a scenario begins. It may be reported once. */
+function isThereFromStart(one: Told, all: readonly Told[], frames: Scenario['frames']): boolean {
+  const { kind, guest } = one.event
+  const firstEntry = frames.flatMap(({ ha = [] }) => ha).find(({ sid, crm_state }) => sid === guest && crm_state)
+  const isFirstReport = all.find(({ event }) => nameOf(event) === nameOf(one.event)) === one
+  return kind in faultyStates && firstEntry?.crm_state === faultyStates[kind] && isFirstReport
 }
 
 /** Nodes come and go by corosync too, of which the log has no headline: told in turn, and true when it was told. */

@@ -124,7 +124,9 @@ async function story(name: string, t0: number, place = name) {
 }
 
 const failover = [
+  'guest.error vm:102 (found)',
   'node.lost pve1',
+  'guest.unmanaged vm:102',
   'node.fencing pve1',
   'node.fenced pve1',
   'guest.recovered vm:101 pve1 → pve2',
@@ -167,7 +169,7 @@ describe("a real cluster's stories, told the same way", () => {
   })
 
   test.each([
-    ['failback', 1_795_384_254, ['node.back pve1', 'guest.moved vm:101 pve2 → pve1']],
+    ['failback', 1_795_384_254, ['node.lost pve1 (found)', 'node.back pve1', 'guest.moved vm:101 pve2 → pve1']],
     ['node-shutdown', 1_795_385_000, ['node.lost pve3']],
     [
       'ha-maintenance',
