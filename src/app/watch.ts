@@ -36,6 +36,13 @@ export function createWatcher(parts: {
   const withClockSkew = (state: WatchState | undefined) =>
     state && clusterTime ? { ...state, clockSkewMs: Math.round(clusterTime() - clock.now()) } : state
 
+  let lastClusterTimeMs: number | undefined
+  function measureSimulatedGap(): number | undefined {
+    const previousMs = lastClusterTimeMs
+    lastClusterTimeMs = clusterTime?.()
+    return previousMs === undefined ? undefined : lastClusterTimeMs! - previousMs
+  }
+
   const createErrorLog = (text: string) => throttle(clock, (error) => warn({ cluster, error }, text))
   const poller = new ClusterPoller({
     proxmox: parts.proxmox,
@@ -45,7 +52,7 @@ export function createWatcher(parts: {
 
   return new Watcher({
     ...parts,
-    poll: (state, time) => poller.poll(state, time),
+    poll: async (state, time) => ({ ...(await poller.poll(state, time)), simulatedGapMs: measureSimulatedGap() }),
     compare: (state, snapshot, earlierEvents) =>
       compareSnapshot(cluster, withClockSkew(state), snapshot, earlierEvents),
     onError(error) {

@@ -110,7 +110,8 @@ function markOffline(name: string, node: NodeState, snapshot: ClusterSnapshot, c
 
   const outageAt = node.isUnseenSinceOutage ? node.lostAt : undefined
   node.lostAt = outageAt ?? collector.now
-  node.lostUncertaintyMs = outageAt === undefined ? snapshot.gapMs + corosyncTokenMs : selfFencingMs
+  const unseenMs = Math.max(snapshot.gapMs, snapshot.simulatedGapMs ?? 0)
+  node.lostUncertaintyMs = outageAt === undefined ? unseenMs + corosyncTokenMs : selfFencingMs
   if (isLeaving(name, node, snapshot)) node.planned = true
 
   const { mode = 'active' } = node

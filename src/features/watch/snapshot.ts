@@ -20,6 +20,8 @@ export interface ClusterSnapshot {
   watchedMs: number
   /** Milliseconds since the previous snapshot; long after a time without a running watcher. */
   gapMs: number
+  /** The same on the clock of a simulator, which may run much faster. */
+  simulatedGapMs?: number | undefined
   /** `GET /cluster/ha/status/current`. `status` is parsed only where no field has the same information. */
   ha?: readonly (Partial<HaEntry> & Pick<HaEntry, 'type' | 'node' | 'status'>)[]
   /** `GET /cluster/ha/status/manager_status`. The HA manager writes all of it at once, every 10 s. */

@@ -101,6 +101,16 @@ describe('faults that are there when watching begins', () => {
   })
 })
 
+test('on a fast clock a downtime is as uncertain as the simulated time between two polls', () => {
+  const { poll } = watch()
+  const status = { cluster: { name: 'main', quorate: true }, members: membersOf((name) => name !== 'pve2') }
+  poll({}, 3)
+  poll({ status, simulatedGapMs: 25_000 })
+
+  const recovered = poll({ status, ...withGuest('started', 'pve3') }, 30).find(({ kind }) => kind === 'guest.running')
+  expect(recovered?.uncertaintySeconds).toBeGreaterThanOrEqual(25)
+})
+
 describe('wrong answers', () => {
   test('a clock that jumps, ours or that of Proxmox, causes no event', () => {
     const { poll } = watch()
