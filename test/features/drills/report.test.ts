@@ -137,6 +137,13 @@ test('the first drill of a kind says that there is nothing to compare with', () 
   expect(comparisonOf(report, [report, downFor(81, 5)])).toBe('No earlier drill of this kind in this cluster')
 })
 
+test('a power cut is compared neither with the thesis nor with the shutdown of a real cluster', () => {
+  const report = downFor(170, 1, { kind: 'power' })
+  const { files: _files, ...card } = reportCard(report, english, [report])
+
+  expect(JSON.stringify([card, reportMarkdown(report, english, [report])])).not.toMatch(/thesis|real cluster|\b64 s/i)
+})
+
 test('the JSON has the earlier drills, and the keys that older programs read', () => {
   expect(JSON.parse(reportJson(downFor(70, 1), [downFor(81, 5)])).compared).toEqual({
     thesisSeconds: 10,
