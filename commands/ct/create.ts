@@ -50,7 +50,11 @@ export default defineCommand({
       words: {
         title: 'Create container {name} on {node}',
         running: 'Creating container {name} on {node}',
-        click: 'Click "Create CT" at the top right and enter these values',
+        clickCreate: 'Click "Create CT" at the top right',
+        clickGeneral: 'General: node {node}, hostname {name}, and a password or an SSH key',
+        clickPrivileged: 'General: untick "Unprivileged container"',
+        clickTemplate: 'Template: {template}; Disks: storage {storage}, {diskGiB} GiB',
+        clickResources: 'CPU: {cores} cores; Memory: {memoryMiB} MiB; Network: bridge {bridge}, IPv4 {ip}',
         unprivileged: 'Unprivileged',
         privileged: 'Root in a privileged container can become root on the node.',
       },
@@ -72,7 +76,11 @@ export default defineCommand({
       words: {
         title: 'Crear el contenedor {name} en {node}',
         running: 'Creando el contenedor {name} en {node}',
-        click: 'Clic en «Create CT», arriba a la derecha, y escribe estos valores',
+        clickCreate: 'Clic en «Create CT», arriba a la derecha',
+        clickGeneral: 'General: nodo {node}, hostname {name}, y una contraseña o una clave SSH',
+        clickPrivileged: 'General: desmarca «Unprivileged container»',
+        clickTemplate: 'Template: {template}; Disks: almacenamiento {storage}, {diskGiB} GiB',
+        clickResources: 'CPU: {cores} núcleos; Memory: {memoryMiB} MiB; Network: bridge {bridge}, IPv4 {ip}',
         unprivileged: 'Sin privilegios',
         privileged: 'El root de un contenedor privilegiado puede llegar a ser root en el nodo.',
       },
@@ -93,13 +101,13 @@ export default defineCommand({
     const words = services.words[asker.language]
     const { name, privileged } = args
     const planned = await planNewGuest(context, 'lxc', args)
-    const { storage, diskGiB, sshKeys } = planned
+    const { node, storage, diskGiB, cores, memoryMiB, bridge, sshKeys } = planned
     const template = await findTemplate(proxmox, planned, args.template)
 
     const params = {
       hostname: name,
-      cores: planned.cores,
-      memory: planned.memoryMiB,
+      cores,
+      memory: memoryMiB,
       pool: args.pool,
       tags: planned.tags,
       storage,
@@ -108,19 +116,25 @@ export default defineCommand({
       nameserver: args.dns,
       // Recent versions of systemd need nesting. For a privileged container only root@pam may set it.
       features: privileged ? undefined : 'nesting=1',
-      net0: printOptions({ name: 'eth0', bridge: planned.bridge, tag: planned.vlan, ...addressOptions(args) }),
+      net0: printOptions({ name: 'eth0', bridge, tag: planned.vlan, ...addressOptions(args) }),
     }
     const { order, shows, warnings } = planProvisioning(args, planned, { ...template, user: 'root' }, words)
     shows.push({ name: say('unprivileged'), value: privileged ? words.say.no : words.say.yes })
     if (privileged) warnings.push(say('privileged'))
 
     const options = shellOptions({ ...params, 'ssh-public-keys': sshKeys && 'FILE', start: order.start })
-    const shellLine = `pct create ${args.vmid ?? nextVmid} ${quoteForShell(template.volid)} ${options}`
+    const shellLine = `pct create ${args.vmid ?? nextVmid} ${quoteForShell(template.volid)} ${options}   # ${node}`
+
+    const clicks = [say('clickCreate'), say('clickGeneral', { node, name })]
+    if (privileged) clicks.push(say('clickPrivileged'))
+    clicks.push(say('clickTemplate', { template: template.volid, storage, diskGiB }))
+    clicks.push(say('clickResources', { cores, memoryMiB, bridge, ip: addressOptions(args).ip }))
+
     const plan: PlanDetails = {
       ...planned.plan,
       shows,
       warnings,
-      explain: { shell: [shellLine], clicks: [say('click')] },
+      explain: { shell: [shellLine], clicks },
     }
     if (privileged) {
       plan.risk = 'endangers'

@@ -184,13 +184,10 @@ export default defineCommand({
     if (args.failback !== undefined && !site.rules) warnings.push(say('noFailback'))
     if (isDisarmed) warnings.push(words.ha.warnings.disarmed)
 
-    const clicks = [fill(words.ha.clicks.add, { guest: vmid })]
-    if (ruleChanges.length > 0) clicks.push(fill(words.ha.clicks.rules, { rule }))
-
     const payload: HaConfigPayload = { changes, savedDrafts: draftsAfter(groups, changes) }
     if (!isDisarmed) payload.awaits = { sid, name, state: args.state }
 
-    const plan = planChanges(site, changes, words, { clicks, warnings })
+    const plan = planChanges(site, changes, words, warnings)
     return run(haConfig.job(payload), {
       title: say('title', { guest: guestTitle(guest) }),
       running: say('running', { guest: guestTitle(guest) }),

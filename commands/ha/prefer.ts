@@ -16,6 +16,7 @@ import {
   toResourceSettings,
   withoutUnchanged,
 } from '../../src/cluster/ha/changes.ts'
+import { listClicks } from '../../src/cluster/ha/clicks.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { shellCommand } from '../../src/cluster/ha/describe-changes.ts'
 import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
@@ -23,7 +24,6 @@ import { arg } from '../../src/core/args.ts'
 import { act, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
@@ -135,7 +135,6 @@ export default defineCommand({
     const groups = listGroups(site, await services.drafts.list(cluster))
     const savedDrafts = draftsAfter(groups, changes)
     const values = { rule, nodes: nodesText(nodes, ' ') }
-    const clicks = [fill(site.rules ? words.ha.clicks.rules : words.ha.clicks.groups, { rule })]
 
     if (isDraft) {
       const exampleChange = computeRuleChange(site, { ...request, sids: ['vm:ID'] })
@@ -143,7 +142,7 @@ export default defineCommand({
         title: say('title', values),
         shows: [],
         warnings: [say('isDraft')],
-        explain: { shell: [shellCommand(exampleChange)], clicks: [words.ha.clicks.open, ...clicks] },
+        explain: { shell: [shellCommand(exampleChange)], clicks: listClicks([exampleChange], words) },
         async act() {
           for (const draft of savedDrafts) await services.drafts.keep(cluster, draft)
           return { title: say('draftSaved', values), text: say('draftNext', { rule }) }
@@ -156,7 +155,7 @@ export default defineCommand({
     return run(haConfig.job({ changes, savedDrafts }), {
       title: say('title', values),
       running: say('running', values),
-      ...planChanges(site, changes, words, { clicks, warnings: mayMoveGuests ? [say('moves')] : [] }),
+      ...planChanges(site, changes, words, mayMoveGuests ? [say('moves')] : []),
     })
   },
 })

@@ -6,7 +6,6 @@ import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
 import { leaveRules } from '../../src/cluster/ha/rule-members.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
-import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
@@ -84,11 +83,10 @@ export default defineCommand({
     }
     if (isDisarmed) warnings.push(say('disarmed'))
 
-    const clicks = [fill(words.ha.clicks.remove, { sid })]
     return run(haConfig.job(payload), {
       title: say('title', { guest: title }),
       running: say('running', { guest: title }),
-      ...planChanges(site, changes, words, { clicks, warnings }),
+      ...planChanges(site, changes, words, warnings),
     })
   },
 })

@@ -14,7 +14,6 @@ import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
@@ -138,13 +137,10 @@ export default defineCommand({
     if (isInError) warnings.push(say('out', { vmid }))
     if (isDisarmed) warnings.push(words.ha.warnings.disarmed)
 
-    const clicks = [fill(words.ha.clicks.edit, { sid })]
-    for (const { id } of ruleChanges) clicks.push(fill(words.ha.clicks.rules, { rule: id }))
-
     return run(haConfig.job(payload), {
       title: say('title', { guest: title }),
       running: say('running', { guest: title }),
-      ...planChanges(site, changes, words, { clicks, warnings }),
+      ...planChanges(site, changes, words, warnings),
     })
   },
 })

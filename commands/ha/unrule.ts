@@ -6,7 +6,6 @@ import { planDeletingGroup, readGroupFacts } from '../../src/cluster/ha/group-pl
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
@@ -59,10 +58,7 @@ export default defineCommand({
     return run(haConfig.job({ changes }), {
       title: say('title', { rule }),
       running: say('running', { rule }),
-      ...planChanges(site, changes, words, {
-        clicks: [fill(words.ha.clicks.rules, { rule })],
-        warnings: [say('stays')],
-      }),
+      ...planChanges(site, changes, words, [say('stays')]),
     })
   },
 })

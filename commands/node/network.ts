@@ -84,7 +84,9 @@ export default defineCommand({
         carries:
           '{iface} carries the management or corosync address of {node}. If the change fails, only the console can restore the connection.',
         watched: 'The HA agent of {node} is active: after 60 s without network the node fences itself (reset).',
-        click: 'Select node {node}, then "Network"; edit {iface}, then click "Apply Configuration"',
+        clickCreate: 'On {node}: System → Network → "Create", name {iface}: {after}; then "Apply Configuration"',
+        clickEdit: 'On {node}: System → Network, select {iface}, "Edit": {after}; then "Apply Configuration"',
+        clickRemove: 'On {node}: System → Network, select {iface}, "Remove"; then "Apply Configuration"',
       },
       refusals: {
         'network-gateway-taken': {
@@ -123,7 +125,9 @@ export default defineCommand({
           '{iface} lleva la dirección de administración o de corosync de {node}. Si el cambio falla, solo desde la consola se puede restaurar la conexión.',
         watched:
           'El agente de HA de {node} está activo: tras 60 s sin red, el nodo se aísla solo (fencing) y se reinicia.',
-        click: 'Selecciona el nodo {node}, luego «Network»; edita {iface} y haz clic en «Apply Configuration»',
+        clickCreate: 'En {node}: System → Network → «Create», nombre {iface}: {after}; luego «Apply Configuration»',
+        clickEdit: 'En {node}: System → Network, selecciona {iface}, «Edit»: {after}; luego «Apply Configuration»',
+        clickRemove: 'En {node}: System → Network, selecciona {iface}, «Remove»; luego «Apply Configuration»',
       },
       refusals: {
         'network-gateway-taken': {
@@ -203,6 +207,11 @@ export default defineCommand({
       if (ha.manager?.lrms[node]?.state === 'active') warnings.push(say('watched', { node }))
     }
 
+    const clicks = changes.map(({ node, isNew, after }) => {
+      if (remove) return say('clickRemove', { node, iface })
+      return say(isNew ? 'clickCreate' : 'clickEdit', { node, iface, after })
+    })
+
     const statesBefore = changes.map(({ node, before }) => ({ node, was: before }))
     return run(nodeNetwork.job({ nodes: statesBefore, remove, change: first.change }), {
       title: say('title', { iface, nodes: changes.map(({ node }) => node).join(', ') }),
@@ -211,7 +220,7 @@ export default defineCommand({
       warnings,
       explain: {
         shell: changes.flatMap(({ node, shell }) => [shell, `pvesh set /nodes/${node}/network`]),
-        clicks: changes.map(({ node }) => say('click', { node, iface })),
+        clicks,
       },
       state: statesBefore,
     })

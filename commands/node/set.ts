@@ -37,7 +37,9 @@ export default defineCommand({
         repository: 'Repository',
         disables: 'This disables {uri}.',
         noCeph: 'Ceph {release} gets no more updates on {node}: Proxmox offers no other repository for it there.',
-        click: 'Select node {node}, then System → Options for Wake-on-LAN, or Updates → Repositories',
+        clickWake: 'Select node {node}, then System → Options, and double-click "MAC address for Wake on LAN": {mac}',
+        clickAdd: 'Select node {node}, then Updates → Repositories → "Add": {handles}',
+        clickDisable: 'Select {uri} in that list and click "Disable"',
       },
       refusals: {
         'no-setting': { says: 'No setting to change was given.', hint: 'help node set' },
@@ -56,7 +58,10 @@ export default defineCommand({
         repository: 'Repositorio',
         disables: 'Esto desactiva {uri}.',
         noCeph: 'Ceph {release} ya no recibirá actualizaciones en {node}: Proxmox no le ofrece otro repositorio ahí.',
-        click: 'Selecciona el nodo {node}, luego System → Options para Wake-on-LAN, o Updates → Repositories',
+        clickWake:
+          'Selecciona el nodo {node}, luego System → Options, y doble clic en «MAC address for Wake on LAN»: {mac}',
+        clickAdd: 'Selecciona el nodo {node}, luego Updates → Repositories → «Add»: {handles}',
+        clickDisable: 'Selecciona {uri} en esa lista y haz clic en «Disable»',
       },
       refusals: {
         'no-setting': { says: 'No indicaste ningún ajuste.', hint: 'help node set' },
@@ -85,11 +90,13 @@ export default defineCommand({
 
     const shows: Field[] = []
     const shell: string[] = []
+    const clicks: string[] = []
     const warnings: string[] = []
 
     if (wakeonlan) {
       shows.push({ name: 'Wake-on-LAN', value: `${currentMac ?? '–'} → ${wakeonlan}` })
       shell.push(shellLine`pvesh set /nodes/${node}/config --wakeonlan ${wakeonlan}`)
+      clicks.push(say('clickWake', { node, mac: wakeonlan }))
     }
 
     if (repository) {
@@ -97,10 +104,12 @@ export default defineCommand({
       const handles = [repository, ...ceph.handles]
       shows.push({ name: say('repository'), value: handles.join(', ') })
       for (const handle of handles) shell.push(`pvesh set ${aptPath} --handle ${handle}`)
+      clicks.push(say('clickAdd', { node, handles: handles.join(', ') }))
 
       for (const { uri, path, index } of enterpriseRepositories) {
         warnings.push(say('disables', { uri }))
         shell.push(shellLine`pvesh create ${aptPath} --path ${path} --index ${index} --enabled 0`)
+        clicks.push(say('clickDisable', { uri }))
       }
       for (const release of ceph.releasesWithout) warnings.push(say('noCeph', { node, release }))
     }
@@ -111,7 +120,7 @@ export default defineCommand({
       node,
       shows,
       warnings,
-      explain: { shell, clicks: [say('click', { node })] },
+      explain: { shell, clicks },
       state: { was: currentMac },
     })
   },

@@ -91,7 +91,7 @@ export default defineCommand({
         ...plan,
         obstacle: isManual ? new Refused('power-on-by-hand', { node }) : undefined,
         shows: [{ name: say('by'), value: sender }],
-        explain: { shell: [`pvesh create /nodes/${node}/wakeonlan   # ${sender}`], clicks: [say('click', { node })] },
+        explain: { shell: [`pvenode wakeonlan ${node}   # ${sender}`], clicks: [say('click', { node })] },
       })
     }
 

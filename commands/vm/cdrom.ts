@@ -54,6 +54,7 @@ export default defineCommand({
         clickEject: 'Double-click "CD/DVD Drive ({drive})", choose "Do not use any media", click "OK"',
         clickInsert: 'Double-click "CD/DVD Drive ({drive})", choose "Use CD/DVD disc image file (iso)": {disc}; "OK"',
         clickAdd: 'Click "Add", then "CD/DVD Drive": {drive}, ISO image {disc}; "Add"',
+        clickBoot: 'Under "Options" double-click "Boot Order" and enable {drive}',
       },
       refusals: {
         'is-container': { says: '{name} is a container, and containers have no CD-ROM drive.', hint: 'ct show {vmid}' },
@@ -98,6 +99,7 @@ export default defineCommand({
         clickEject: 'Doble clic en «CD/DVD Drive ({drive})», elige «Do not use any media», clic en «OK»',
         clickInsert: 'Doble clic en «CD/DVD Drive ({drive})», elige «Use CD/DVD disc image file (iso)»: {disc}; «OK»',
         clickAdd: 'Clic en «Add», luego «CD/DVD Drive»: {drive}, imagen ISO {disc}; «Add»',
+        clickBoot: 'En «Options», doble clic en «Boot Order» y activa {drive}',
       },
       refusals: {
         'is-container': {
@@ -175,6 +177,9 @@ export default defineCommand({
     const describeDisc = (disc: string) => (disc === noDisc ? say('empty') : disc)
     const before = existing ? describeDisc(existing.disc) : say('noDrive')
     const clickToInsert = say(existing ? 'clickInsert' : 'clickAdd', { drive, disc: newDisc })
+    const clicks = [say('clickSelect', { vmid, name, node }), isEject ? say('clickEject', { drive }) : clickToInsert]
+    if (boot) clicks.push(say('clickBoot', { drive }))
+
     return run(vmCdrom.job({ vmid, name, drive, to: newDisc, was: existing?.disc, addsToBootOrder }), {
       title: say(isEject ? 'ejectTitle' : 'insertTitle', values),
       running: say(isEject ? 'ejecting' : 'inserting', values),
@@ -188,7 +193,7 @@ export default defineCommand({
       warnings,
       explain: {
         shell: [`qm set ${vmid} ${shellOptions({ [drive]: `${newDisc},media=cdrom`, boot })}   # ${node}`],
-        clicks: [say('clickSelect', { vmid, name, node }), isEject ? say('clickEject', { drive }) : clickToInsert],
+        clicks,
       },
       state: decidedOn(facts),
     })

@@ -312,7 +312,7 @@ async function planEmptyVm(
     version,
   }
 
-  const shell = [createLine(args.vmid, spec)]
+  const shell = [`${createLine(args.vmid, spec)}   # ${node}`]
   if (args.start) shell.push(`qm start ${args.vmid ?? 'VMID'}`)
 
   return run(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {

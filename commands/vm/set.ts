@@ -15,6 +15,19 @@ import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import guestConfig from '../../workers/guests/guest-config.ts'
 
+/** Where the web interface has a setting. Those that are missing here are under "Options". */
+type Pages = Partial<Record<keyof Settings, string>>
+
+const vmPages: Pages = {
+  cores: 'Hardware → Processors',
+  cpu: 'Hardware → Processors',
+  memory: 'Hardware → Memory',
+  balloon: 'Hardware → Memory',
+  user: 'Cloud-Init',
+  key: 'Cloud-Init',
+}
+const containerPages: Pages = { cores: 'Resources', memory: 'Resources', name: 'DNS → Hostname' }
+
 /** Changes the hardware and options of a guest. */
 export default defineCommand({
   ...changesGuest,
@@ -45,7 +58,8 @@ export default defineCommand({
       words: {
         title: 'Change {guest}',
         running: 'Changing {guest}',
-        click: 'Under "Hardware", "Resources" or "Options", double-click each setting',
+        click: 'Edit each setting on its page. {places}',
+        tagsPlace: 'The pencil next to its name',
         cores: 'Cores',
         memory: 'Memory',
         balloon: 'Ballooning',
@@ -98,7 +112,8 @@ export default defineCommand({
       words: {
         title: 'Cambiar {guest}',
         running: 'Cambiando {guest}',
-        click: 'En «Hardware», «Resources» u «Options», doble clic en cada ajuste',
+        click: 'Edita cada ajuste en su página. {places}',
+        tagsPlace: 'El lápiz junto a su nombre',
         cores: 'Núcleos',
         memory: 'Memoria',
         balloon: 'Ballooning',
@@ -179,9 +194,16 @@ export default defineCommand({
     const changes = settingChanges.map(({ setting, ...change }) => ({ ...change, label: say(setting) }))
     if (changes.length === 0) throw new Refused('nothing-to-change')
 
+    const pages = facts.guest.kind === 'qemu' ? vmPages : containerPages
+    const places = settingChanges.map(({ setting, after }) => {
+      const page = setting === 'tags' ? say('tagsPlace') : (pages[setting] ?? 'Options')
+      return `${page}: ${say(setting)} ${after}`
+    })
+
     const warnings = collectWarnings(context, facts)
     const needsConfirmation = warnings.length > 0 || args.protection === false
     return planConfigChanges(context, facts, guestConfig, {
+      values: { places: places.join('; ') },
       changes,
       warnings,
       risk: needsConfirmation ? 'endangers' : undefined,

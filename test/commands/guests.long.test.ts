@@ -300,11 +300,11 @@ describe('vm create preset', () => {
   const shell = async (line: string) => field(await harness.say(`${line} --explain`), 'By hand, in a shell')
 
   test("the thesis's machine needs no drivers; a Linux one has the wizard's hardware", async () => {
-    expect(await shell('vm create old preset:thesis storage:Storage vmid:105')).toBe(
-      "qm create 105 --name old --cores 4 --memory 8048 --cpu x86-64-v2-AES --ostype win10 --scsihw virtio-scsi-pci --sata0 Storage:64 --net0 e1000,bridge=vmbr0,firewall=1 --boot 'order=sata0;ide2;net0' --ide2 none,media=cdrom",
+    expect(await shell('vm create old preset:thesis storage:Storage vmid:105 node:pve2')).toBe(
+      "qm create 105 --name old --cores 4 --memory 8048 --cpu x86-64-v2-AES --ostype win10 --scsihw virtio-scsi-pci --sata0 Storage:64 --net0 e1000,bridge=vmbr0,firewall=1 --boot 'order=sata0;ide2;net0' --ide2 none,media=cdrom   # pve2",
     )
-    expect(await shell('vm create new storage:Storage vmid:105 iso:debian-12.iso')).toBe(
-      "qm create 105 --name new --cores 1 --memory 2048 --cpu x86-64-v2-AES --ostype l26 --scsihw virtio-scsi-single --scsi0 Storage:32,iothread=1 --net0 virtio,bridge=vmbr0,firewall=1 --boot 'order=scsi0;ide2;net0' --ide2 NASAccess:iso/debian-12.iso,media=cdrom",
+    expect(await shell('vm create new storage:Storage vmid:105 iso:debian-12.iso node:pve2')).toBe(
+      "qm create 105 --name new --cores 1 --memory 2048 --cpu x86-64-v2-AES --ostype l26 --scsihw virtio-scsi-single --scsi0 Storage:32,iothread=1 --net0 virtio,bridge=vmbr0,firewall=1 --boot 'order=scsi0;ide2;net0' --ide2 NASAccess:iso/debian-12.iso,media=cdrom   # pve2",
     )
   })
 

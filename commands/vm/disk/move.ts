@@ -47,7 +47,7 @@ export default defineCommand({
         title: 'Move disk {disk} of {guest} to {storage}',
         running: 'Moving disk {disk} of {guest} to {storage}',
         click:
-          'Under "Hardware" or "Resources" select {disk}, then "Disk Action", "Move Storage"; tick "Delete source"',
+          'Under "Hardware" or "Resources" select {disk}, then "Disk Action", "Move Storage"; choose {storage}, tick "Delete source"',
       },
       refusals: {
         'same-storage': { says: 'Disk {disk} is on {storage} already.', hint: 'storage list' },
@@ -74,7 +74,7 @@ export default defineCommand({
         title: 'Mover el disco {disk} de {guest} a {storage}',
         running: 'Moviendo el disco {disk} de {guest} a {storage}',
         click:
-          'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Move Storage»; marca «Delete source»',
+          'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Move Storage»; elige {storage}, marca «Delete source»',
       },
       refusals: {
         'same-storage': { says: 'El disco {disk} ya está en {storage}.', hint: 'storage list' },

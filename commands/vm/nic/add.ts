@@ -22,7 +22,7 @@ export default defineCommand({
       words: {
         title: 'Add a network card to {guest}',
         running: 'Adding a network card to {guest}',
-        click: 'Under "Hardware" or "Network": "Add", "Network Device"',
+        click: 'Under "Hardware" or "Network": "Add", "Network Device": {newValues}',
       },
     },
     es: {
@@ -31,7 +31,7 @@ export default defineCommand({
       words: {
         title: 'Agregar una tarjeta de red a {guest}',
         running: 'Agregando una tarjeta de red a {guest}',
-        click: 'En «Hardware» o «Network»: «Add», «Network Device»',
+        click: 'En «Hardware» o «Network»: «Add», «Network Device»: {newValues}',
       },
     },
   },

@@ -28,7 +28,7 @@ export default defineCommand({
       words: {
         title: 'Change {nic} of {guest}',
         running: 'Changing {nic} of {guest}',
-        click: 'Under "Hardware" or "Network" double-click {nic}',
+        click: 'Under "Hardware" or "Network" double-click {nic}: {newValues}',
         interrupts: 'Open connections of the guest can break.',
       },
     },
@@ -43,7 +43,7 @@ export default defineCommand({
       words: {
         title: 'Cambiar {nic} de {guest}',
         running: 'Cambiando {nic} de {guest}',
-        click: 'En «Hardware» o «Network», doble clic en {nic}',
+        click: 'En «Hardware» o «Network», doble clic en {nic}: {newValues}',
         interrupts: 'Las conexiones abiertas del guest pueden cortarse.',
       },
     },

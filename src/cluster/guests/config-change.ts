@@ -64,6 +64,7 @@ export async function planConfigChanges(
   const job = worker.job({ ...toGuestId(guest), digest: config.digest, changes })
   return runOnGuest(context, facts, job, {
     ...plan,
+    values: { newValues: changes.map(({ after }) => after).join('; '), ...plan.values },
     isCumulative: changes.some(({ isNewDevice }) => isNewDevice),
     shows: changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` })),
     shell: `${tool} set ${guest.vmid} ${shellOptions(paramsOfChanges(changes))}`,

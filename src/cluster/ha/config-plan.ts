@@ -4,6 +4,7 @@ import type { Words } from '../../core/ports.ts'
 import { type HaSite, haDecidedOn, refuseFirst, sidOf, someNode } from '../guests/ha-state.ts'
 import { type Affinities, toAffinities } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
+import { listClicks } from './clicks.ts'
 import { conflictsWith, findConflicts } from './conflicts.ts'
 import { describeChanges, shellCommand } from './describe-changes.ts'
 import { receivingNodes } from './receiving-nodes.ts'
@@ -14,13 +15,12 @@ type SharedPlan = Pick<RunPlan, 'node' | 'shows' | 'warnings' | 'explain' | 'sta
 /**
  * Builds the part of a plan that all commands which change the HA configuration share. If HA would stop a running guest, people
  * have to confirm the plan, whichever command they typed.
- * @param clicks the same change in the web interface, as the steps after "Datacenter", "HA"
  */
 export function planChanges(
   site: HaSite,
   changes: readonly HaChange[],
   words: Words,
-  { clicks, warnings }: { clicks: string[]; warnings: string[] },
+  warnings: readonly string[],
 ): SharedPlan {
   const downtimeWarnings = stopWarnings(site, changes, words)
 
@@ -28,7 +28,7 @@ export function planChanges(
     node: someNode(site),
     shows: describeChanges(changes, words),
     warnings: [...downtimeWarnings, ...warnings],
-    explain: { shell: changes.map(shellCommand), clicks: [words.ha.clicks.open, ...clicks] },
+    explain: { shell: changes.map(shellCommand), clicks: listClicks(changes, words) },
     state: haDecidedOn(site),
   }
   if (downtimeWarnings.length > 0) plan.risk = 'endangers'

@@ -10,6 +10,7 @@ import type { RankedNode } from '../../proxmox/port.ts'
 import { guestsNamed, type HaSite, readHa, refuseWithoutQuorum, sidOf } from '../guests/ha-state.ts'
 import { nodesText, parseNodes, ranked } from './affinity.ts'
 import { type HaChange, withoutUnchanged } from './changes.ts'
+import { listClicks } from './clicks.ts'
 import { planChanges, refuseConflicts } from './config-plan.ts'
 import { describeChanges, shellCommand } from './describe-changes.ts'
 import type { Draft } from './drafts.ts'
@@ -79,10 +80,7 @@ export function planSavingGroup(worker: ConfigWorker, facts: GroupFacts, before:
   return run(worker.job({ changes, savedDrafts }), {
     title: fill(words.ha.groups.save, { group: group.name }),
     running: fill(words.ha.groups.saving, { group: group.name }),
-    ...planChanges(site, changes, words, {
-      clicks: [describeClick(facts, group)],
-      warnings: listWarnings(facts, group),
-    }),
+    ...planChanges(site, changes, words, listWarnings(facts, group)),
   })
 }
 
@@ -116,10 +114,6 @@ function listWarnings({ words }: GroupFacts, { nodes, strict, nofailback, sids }
   return warnings
 }
 
-function describeClick({ site, words }: GroupFacts, { name }: Group): string {
-  return fill(site.rules ? words.ha.clicks.rules : words.ha.clicks.groups, { rule: name })
-}
-
 function planSavingDraft(facts: GroupFacts, group: Group): Plan {
   const { site, services, cluster, words } = facts
   const texts = words.ha.groups
@@ -128,15 +122,13 @@ function planSavingDraft(facts: GroupFacts, group: Group): Plan {
   const values = { group: name, nodes: nodesText(group.nodes, ' ') }
   const shows = describeChanges([{ what: 'group', id: name, was: null, to: settings }], words)
   const warnings = listWarnings(facts, group)
+  const exampleChanges = saveAsRule(site, { ...group, sids: ['vm:ID'] })
 
   return act({
     title: fill(texts.save, values),
     shows,
     warnings: [fill(texts.isDraft, values), ...warnings],
-    explain: {
-      shell: saveAsRule(site, { ...group, sids: ['vm:ID'] }).map(shellCommand),
-      clicks: [words.ha.clicks.open, describeClick(facts, group)],
-    },
+    explain: { shell: exampleChanges.map(shellCommand), clicks: listClicks(exampleChanges, words) },
     async act() {
       await services.drafts.keep(cluster, toDraft(group))
 
@@ -158,7 +150,7 @@ export function planDeletingGroup(worker: ConfigWorker, facts: GroupFacts, group
   const plan = {
     title: fill(texts.delete, { group: group.name }),
     running: fill(texts.deleting, { group: group.name }),
-    ...planChanges(site, changes, words, { clicks: [describeClick(facts, group)], warnings: [] }),
+    ...planChanges(site, changes, words, []),
   }
   if (group.sids.length > 0) {
     plan.risk = 'endangers'

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../core/args.ts'
 import { type Aliases, type Command, defineCommand, type Example, type Phrases, run } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
-import { type Bilingual, fill } from '../../core/language.ts'
+import type { Bilingual } from '../../core/language.ts'
 import { reads } from '../../core/needs.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import {
@@ -74,10 +74,7 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
       refuseConflicts(site, changes, rule)
 
       const words = services.words[asker.language]
-      const plan = planChanges(site, changes, words, {
-        clicks: [fill(words.ha.clicks.rules, { rule })],
-        warnings: [say('effect')],
-      })
+      const plan = planChanges(site, changes, words, [say('effect')])
       return run(worker.job({ changes }), {
         title: say('title', { sids: sids.join(', ') }),
         running: say('running', { rule }),

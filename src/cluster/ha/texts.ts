@@ -72,12 +72,22 @@ export const haEn = {
   /** The steps in the web interface of Proxmox. */
   clicks: {
     open: 'Select "Datacenter" in the tree on the left, then "HA"',
-    add: 'Under "Resources" click "Add", choose {guest}, and enter the settings above',
-    edit: 'Under "Resources" select {sid}, click "Edit", and enter the settings above',
-    remove: 'Under "Resources" select {sid} and click "Remove"',
+    resource: {
+      add: 'Under "Resources" click "Add" and choose {id}: {settings}',
+      edit: 'Under "Resources" select {id} and click "Edit": {settings}',
+      remove: 'Under "Resources" select {id} and click "Remove"',
+    },
     move: 'Select {guest} in the tree on the left, click "Migrate" at the top right, and choose {node}',
-    rules: 'Click "Affinity Rules" below "HA"; add, edit or remove {rule} there',
-    groups: 'Click "Groups" below "HA"; create, edit or remove {rule} there',
+    rule: {
+      add: 'Click "Affinity Rules" below "HA", then "Add" under "{list}": {settings}',
+      edit: 'Click "Affinity Rules" below "HA", select {id} under "{list}" and click "Edit": {settings}',
+      remove: 'Click "Affinity Rules" below "HA", select {id} under "{list}" and click "Remove"',
+    },
+    group: {
+      add: 'Click "Groups" below "HA", then "Create": ID {id}; {settings}',
+      edit: 'Click "Groups" below "HA", select {id} and click "Edit": {settings}',
+      remove: 'Click "Groups" below "HA", select {id} and click "Remove"',
+    },
     options: 'Click "Options" below "Datacenter", then "HA Settings", "Edit", and choose {policy}',
     noClicks: 'The web interface has no button for this',
   },
@@ -182,12 +192,22 @@ export const haEs: Same<typeof haEn> = {
   },
   clicks: {
     open: 'Selecciona «Datacenter» en el árbol de la izquierda, luego «HA»',
-    add: 'En «Resources» haz clic en «Add», elige {guest} e ingresa los ajustes de arriba',
-    edit: 'En «Resources» selecciona {sid}, haz clic en «Edit» e ingresa los ajustes de arriba',
-    remove: 'En «Resources» selecciona {sid} y haz clic en «Remove»',
+    resource: {
+      add: 'En «Resources» haz clic en «Add» y elige {id}: {settings}',
+      edit: 'En «Resources» selecciona {id} y haz clic en «Edit»: {settings}',
+      remove: 'En «Resources» selecciona {id} y haz clic en «Remove»',
+    },
     move: 'Selecciona {guest} en el árbol de la izquierda, haz clic en «Migrate» arriba a la derecha, y elige {node}',
-    rules: 'Haz clic en «Affinity Rules» bajo «HA»; ahí agrega, edita o quita {rule}',
-    groups: 'Haz clic en «Groups» bajo «HA»; ahí crea, edita o quita {rule}',
+    rule: {
+      add: 'Haz clic en «Affinity Rules» bajo «HA», luego en «Add» de «{list}»: {settings}',
+      edit: 'Haz clic en «Affinity Rules» bajo «HA», selecciona {id} en «{list}» y haz clic en «Edit»: {settings}',
+      remove: 'Haz clic en «Affinity Rules» bajo «HA», selecciona {id} en «{list}» y haz clic en «Remove»',
+    },
+    group: {
+      add: 'Haz clic en «Groups» bajo «HA», luego en «Create»: ID {id}; {settings}',
+      edit: 'Haz clic en «Groups» bajo «HA», selecciona {id} y haz clic en «Edit»: {settings}',
+      remove: 'Haz clic en «Groups» bajo «HA», selecciona {id} y haz clic en «Remove»',
+    },
     options: 'Haz clic en «Options» bajo «Datacenter», luego en «HA Settings», «Edit», y elige {policy}',
     noClicks: 'La interfaz web no tiene un botón para esto',
   },

@@ -290,7 +290,7 @@ test('a new rule that makes HA restart a running container needs a confirmation;
     const online = nodes.map((name) => ({ name, status: 'online' }))
     const site = { nodes: online, guests, managed: [{ sid }], rules: [], entries: [] } as unknown as HaSite
     const to = { kind: 'prefer' as const, sids: [sid], nodes: parseNodes('pve1:2')!, strict: false }
-    const plan = planChanges(site, [{ what: 'rule', id: 'first', was: null, to }], en, { clicks: [], warnings: [] })
+    const plan = planChanges(site, [{ what: 'rule', id: 'first', was: null, to }], en, [])
     return [plan.risk, ...plan.warnings]
   }
   expect(riskFor('ct:1', [guest(1, 'lxc')])).toEqual(['endangers', expect.stringContaining('ct:1')])

@@ -81,7 +81,9 @@ export async function planFromImage(
 
   const shell: string[] = []
   if (file.download) shell.push(downloadLine({ ...file.download, url: image.url }))
-  shell.push(`qm create ${args.vmid ?? nextVmid} ${shellOptions({ ...params, sshkeys: sshKeys && 'FILE' })}`)
+  shell.push(
+    `qm create ${args.vmid ?? nextVmid} ${shellOptions({ ...params, sshkeys: sshKeys && 'FILE' })}   # ${planned.node}`,
+  )
   shell.push(`qm resize VMID scsi0 ${diskGiB}G`)
   if (order.start) shell.push('qm start VMID')
 

@@ -56,6 +56,7 @@ export function planInterface(network: NodeNetwork, request: InterfaceRequest, a
     change,
     before: describeInterface(current),
     after: remove ? noInterface : describeInterface(withChange(current, change)),
+    isNew: current === undefined,
     isDone: !remove && hasChange(current, change),
     isCritical,
     shell: writeShellCommand(node, { current, change, remove }),

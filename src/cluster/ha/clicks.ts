@@ -1,0 +1,30 @@
+import { fill } from '../../core/language.ts'
+import type { Words } from '../../core/ports.ts'
+import type { HaChange } from './changes.ts'
+import { describeChanges } from './describe-changes.ts'
+
+/** The same changes in the web interface. Each step has its values, since it is also shown without the plan. */
+export const listClicks = (changes: readonly HaChange[], words: Words): string[] => [
+  words.ha.clicks.open,
+  ...changes.map((change) => describeClick(change, words)),
+]
+
+function describeClick(change: HaChange, words: Words): string {
+  const { what, id } = change
+  const settings = describeChanges([change], words).map(({ name, value }) => `${name.replace(`${id}: `, '')} ${value}`)
+  const template = words.ha.clicks[what][nameStep(change)]
+  return fill(template, { id, list: nameRuleList(change), settings: settings.join('; ') })
+}
+
+function nameStep({ was, to }: HaChange): 'add' | 'edit' | 'remove' {
+  if (!to) return 'remove'
+  return was ? 'edit' : 'add'
+}
+
+/** The page "Affinity Rules" has one list for each type of rule. */
+function nameRuleList(change: HaChange): string | undefined {
+  if (change.what !== 'rule') return undefined
+
+  const isAboutNodes = (change.to ?? change.was)?.kind === 'prefer'
+  return isAboutNodes ? 'HA Node Affinity Rules' : 'HA Resource Affinity Rules'
+}
