@@ -4,7 +4,7 @@ import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { parseSchedule } from '../../src/core/cron.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
-import { formatDuration } from '../../src/core/time.ts'
+import { formatDuration, isTimeZone } from '../../src/core/time.ts'
 import {
   drillArguments,
   drillArgumentTexts,
@@ -194,12 +194,4 @@ function readTimes({ node, when, tz, noticeMs }: { node: string; when: string; t
   if (pattern === undefined || first === undefined) throw new Refused('no-time', { given: when, node })
   if (second !== undefined && second - first < minIntervalMs) throw new Refused('too-often', { given: when, node })
   return { pattern, next }
-}
-
-function isTimeZone(tz: string): boolean {
-  try {
-    return new Intl.DateTimeFormat('en', { timeZone: tz }) !== undefined
-  } catch {
-    return false
-  }
 }

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { type Filesystem, keyboards } from '../../../config/install-kinds.ts'
 import { Refused } from '../../../core/errors.ts'
 import type { Secret } from '../../../core/secret.ts'
+import { isTimeZone } from '../../../core/time.ts'
 import type { InstallSettings } from './install.ts'
 
 /** Everything that the answer file of one host contains. */
@@ -141,14 +142,6 @@ export const answerKeys = {
       .optional(),
   },
 } satisfies Record<string, Record<string, z.ZodType>>
-
-function isTimeZone(name: string): boolean {
-  try {
-    return new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone !== ''
-  } catch {
-    return false
-  }
-}
 
 /** The schema of an answer file for one release. */
 export function answerSchema(release: Release): z.ZodType {
