@@ -31,7 +31,7 @@ const words = {
     guided: 'guiada',
     challenge: 'reto',
     exam: 'examen',
-    down: 'sin recuperar: {nodes}',
+    down: 'caído: {nodes}',
     recovered: 'recuperado',
     replaced: 'clúster nuevo',
   },

@@ -100,11 +100,11 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
   })
 }
 
-/** Lists them as `1. Why converge (12), 3. Storage (2)`. */
+/** Each has a line, such as `1. Why converge (12)`. */
 function listOpenLessons(students: readonly StudentRecord[], lessons: readonly Lesson[], language: Language): string {
   const openTitles = students.map(({ progress }) => findOpenTitle(progress, lessons, language))
   return numberTitles(lessons, language)
     .filter((title) => openTitles.includes(title))
     .map((title) => `${title} (${openTitles.filter((open) => open === title).length})`)
-    .join(', ')
+    .join('\n')
 }

@@ -1,6 +1,6 @@
 import { strFromU8, unzipSync } from 'fflate'
 import { expect, test } from 'vitest'
-import { filesOf, render as renderDiscord } from '../../../../src/chat/discord/render.ts'
+import { filesOf, render as renderDiscord, withOverflowFiles } from '../../../../src/chat/discord/render.ts'
 import { uploadsOf } from '../../../../src/chat/slack/files.ts'
 import { render as renderSlack } from '../../../../src/chat/slack/render.ts'
 import type { Message } from '../../../../src/core/message.ts'
@@ -97,11 +97,12 @@ test('Slack and Discord attach the bytes of a workbook, not its preview', () => 
   expect(filesOf(message)[0]?.data).toEqual(bytes)
 })
 
-test('the grades of 60 students fit into one message of Slack', () => {
+test('the grades of 60 students fit into one message of Slack, and into one of Discord with its file', () => {
   const course = makeLessons(20)
   const rows = Array.from({ length: 60 }, (_, i) => gradeStudent(finishedStudent(`María Peña ${i}`, course), course))
   const message: Message = { title: 'Grades', state: 'info', table: classGradesTable(rows, 'en') }
   expect(JSON.stringify(renderSlack(message, 'c-1', look))).toContain('María Peña 59')
+  expect(withOverflowFiles(message, 'en').files?.[0]?.text).toContain('María Peña 59')
 })
 
 test("a teacher's message is plain text in Slack, and code in Discord", () => {

@@ -44,8 +44,14 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", { timeout: 1
     testRedis = await TestRedis.start()
     const files = new StudentFiles(join(testRedis.folder, 'students'), () => {})
     await files.readRecords()
-    const names = [longName, ...Array.from({ length: 28 }, (_, index) => `Estudiante ${index + 1}`)]
+    const names = [longName, ...Array.from({ length: 27 }, (_, index) => `Estudiante ${index + 1}`)]
     for (const name of names) await files.saveRecord(finishedStudent(name, lessons))
+
+    // This student's counts are wider than their columns.
+    const slow = finishedStudent('Luis', lessons)
+    for (const result of Object.values(slow.progress.results))
+      Object.assign(result, { wrongAnswerCount: 12, activeSeconds: 9000 })
+    await files.saveRecord(slow)
 
     const environment = readEnvironment({
       REDIS_URL: testRedis.redis.url,

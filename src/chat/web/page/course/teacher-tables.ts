@@ -78,7 +78,7 @@ function EntryCell({ entry }: { entry: GradebookEntry }): VNode {
   const state = stage === 'graded' ? words.grade(sign) : stageText
   const description = `${state}; ${words.effort(hintCount, wrongAnswerCount, minutes)}`
   return html`<td title=${description} aria-label=${description}>
-    <strong>${sign}</strong><small>${hintCount}·${wrongAnswerCount}·${minutes}</small>
+    <strong>${sign}</strong><small>${hintCount}·${wrongAnswerCount}·<wbr />${minutes}</small>
   </td>`
 }
 
