@@ -1,12 +1,10 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { learnButtons, questionCard } from '../../src/features/course/cards.ts'
-import { answerLetters } from '../../src/features/course/lesson.ts'
-import { changeLab } from '../../src/features/course/plans.ts'
-import { requireOpenLesson, requireStudent, resultOf, saveResult } from '../../src/features/course/progress.ts'
-import { lessonNumber, lessons } from '../../src/features/course/syllabus.ts'
+import { answerLetters, maxLessons } from '../../src/features/course/lesson.ts'
+import { planChallengeAnswer } from '../../src/features/course/parts/challenge.ts'
+import { planGuidedAnswer } from '../../src/features/course/parts/guided.ts'
+import { requireLesson, requireStudent } from '../../src/features/course/progress.ts'
 
 export default defineCommand({
   aliases: { es: ['responder', 'respuesta'] },
@@ -15,69 +13,38 @@ export default defineCommand({
   cluster: false,
   args: z.object({
     letter: arg.choice(answerLetters),
-    lesson: arg.integer({ min: 1, max: lessons.length }).optional(),
+    lesson: arg.integer({ min: 1, max: maxLessons }).optional(),
+    part: arg.choice(['guided', 'challenge']).optional(),
   }),
-  positionals: ['letter', 'lesson'],
+  positionals: ['letter', 'lesson', 'part'],
   text: {
     en: {
       summary: 'Answer the question that ends a lesson',
-      args: { letter: 'Your answer', lesson: 'Number of the lesson. Default: the open one' },
-      words: {
-        title: 'Answer the question of lesson {number}',
-        right: 'Correct. You have passed lesson {number}',
-        wrong: 'Not quite. Try again',
-        goOn: 'Go on with `/pve learn next`.',
-      },
-      refusals: {
-        'task-not-done': {
-          says: 'The question of lesson {number} comes after its task.',
-          hint: 'learn check',
-          button: 'Check',
-        },
+      args: {
+        letter: 'Your answer',
+        lesson: 'Number of the lesson. Default: the open one',
+        part: 'Default: the open part, or guided if you name a lesson',
       },
     },
     es: {
       summary: 'Responder la pregunta que cierra una lección',
-      args: { letter: 'Tu respuesta', lesson: 'Número de la lección. Por defecto: la abierta' },
-      words: {
-        title: 'Responder la pregunta de la lección {number}',
-        right: 'Correcto. Aprobaste la lección {number}',
-        wrong: 'No es esa. Inténtalo de nuevo',
-        goOn: 'Continúa con `/pve aprender siguiente`.',
-      },
-      refusals: {
-        'task-not-done': {
-          says: 'La pregunta de la lección {number} viene después de su tarea.',
-          hint: 'aprender comprobar',
-          button: 'Comprobar',
-        },
+      args: {
+        letter: 'Tu respuesta',
+        lesson: 'Número de la lección. Por defecto: la abierta',
+        part: 'Por defecto: la parte abierta, o la guiada si indicas la lección',
       },
     },
   },
   phrases: { en: ['the answer of the lesson'], es: ['respuesta de la lección'], isChange: true },
   examples: [{ say: 'learn answer b', refuses: 'course-off' }],
-  plan({ args, asker: { language }, say, services }) {
+  plan(context) {
+    const { args, services } = context
     const student = requireStudent(services)
-    const lesson = args.lesson === undefined ? requireOpenLesson(student) : lessons[args.lesson - 1]!
-    const number = lessonNumber(lesson)
+    const lesson = requireLesson(student, args.lesson)
 
-    const { isTaskDone, passedAt, wrongAnswerCount = 0 } = resultOf(student.progress(), lesson)
-    if (!isTaskDone) throw new Refused('task-not-done', { number })
-
-    const { feedback } = lesson.text[language].answers[args.letter]
-    return changeLab(say('title', { number }), async () => {
-      if (args.letter !== lesson.rightAnswer) {
-        if (!passedAt) await saveResult(student, lesson, { wrongAnswerCount: wrongAnswerCount + 1 })
-        const question = questionCard(lesson, language)
-        return { ...question, title: say('wrong'), state: 'warning', text: `${feedback}\n\n${question.text}` }
-      }
-
-      if (!passedAt) await saveResult(student, lesson, { passedAt: new Date().toISOString() })
-      return {
-        title: say('right', { number }),
-        text: `${feedback}\n\n${say('goOn')}`,
-        actions: learnButtons(['next', 'progress'], language),
-      }
-    })
+    // The buttons of guided questions name only their lesson, and must never use up the one try of a challenge.
+    const defaultPart = args.lesson === undefined ? student.progress().part : 'guided'
+    const planAnswer = (args.part ?? defaultPart) === 'challenge' ? planChallengeAnswer : planGuidedAnswer
+    return planAnswer(lesson, args.letter, context)
   },
 })

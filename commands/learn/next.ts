@@ -1,16 +1,19 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { learnButtons, questionCard } from '../../src/features/course/cards.ts'
-import { planLesson } from '../../src/features/course/plans.ts'
+import { learnButtons } from '../../src/features/course/cards.ts'
+import { guidedQuestionCard, planLesson } from '../../src/features/course/parts/guided.ts'
 import {
   findNextLesson,
   findOpenLesson,
   hasPassed,
+  lessonNumber,
+  listRequired,
+  refuseDuringExam,
   requireStudent,
   resultOf,
 } from '../../src/features/course/progress.ts'
-import { lessonNumber, lessons, requiredLessons } from '../../src/features/course/syllabus.ts'
+import { describeOpenChallenges, lessonsTable, listTotals } from '../../src/features/course/summary.ts'
 
 export default defineCommand({
   aliases: { es: ['siguiente', 'continuar', 'seguir'] },
@@ -26,6 +29,7 @@ export default defineCommand({
         complete: 'You have passed all {count} lessons',
         practice:
           'The cluster is still yours to practice on. Add `--explain` to a command to see how it is done in Proxmox itself.',
+        exam: 'The exam is a night on call: `/pve learn exam`',
         extra: 'Optional lesson: {title}. `/pve learn start {number}`',
       },
       refusals: {
@@ -43,6 +47,7 @@ export default defineCommand({
         complete: 'Aprobaste las {count} lecciones',
         practice:
           'El clúster sigue siendo tuyo para practicar. Agrega `--explain` a un comando para ver cómo se hace directamente en Proxmox.',
+        exam: 'El examen es una noche de guardia: `/pve learn exam`',
         extra: 'Lección opcional: {title}. `/pve aprender empezar {number}`',
       },
       refusals: {
@@ -62,24 +67,34 @@ export default defineCommand({
   plan(context) {
     const { say, services } = context
     const { language } = context.asker
-    const progress = requireStudent(services).progress()
+    const student = requireStudent(services)
+    const { lessons } = student
+    const progress = student.progress()
+    refuseDuringExam(progress)
 
-    const openLesson = findOpenLesson(progress)
+    const openLesson = findOpenLesson(progress, lessons)
     if (openLesson && !hasPassed(progress, openLesson)) {
-      if (resultOf(progress, openLesson).isTaskDone) return answer(questionCard(openLesson, language))
-      throw new Refused('lesson-not-passed', { number: lessonNumber(openLesson) })
+      // After an exam the cluster is no longer that of the lesson.
+      if (progress.part === 'exam') return planLesson(openLesson, context)
+      if (resultOf(progress, openLesson).isTaskDone) return answer(guidedQuestionCard(openLesson, lessons, language))
+      throw new Refused('lesson-not-passed', { number: lessonNumber(openLesson, lessons) })
     }
 
-    const nextLesson = findNextLesson(progress)
+    const nextLesson = findNextLesson(progress, lessons)
     if (nextLesson) return planLesson(nextLesson, context)
 
-    const optionalLessons = lessons
+    const paragraphs = lessons
       .filter((lesson) => !hasPassed(progress, lesson))
-      .map((lesson) => say('extra', { title: lesson.text[language].title, number: lessonNumber(lesson) }))
+      .map((lesson) => say('extra', { title: lesson.title[language], number: lessonNumber(lesson, lessons) }))
+    paragraphs.push(...describeOpenChallenges(progress, lessons, language))
+    if (!progress.exams?.length) paragraphs.push(say('exam'))
+
     return answer({
-      title: say('complete', { count: requiredLessons.length }),
+      title: say('complete', { count: listRequired(lessons).length }),
       state: 'ok',
-      text: [say('practice'), ...optionalLessons].join('\n\n'),
+      text: [...paragraphs, say('practice')].join('\n\n'),
+      fields: listTotals(progress, lessons, language),
+      table: lessonsTable(progress, lessons, language),
       actions: learnButtons(['progress'], language),
     })
   },

@@ -1,9 +1,8 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { learnButtons } from '../../src/features/course/cards.ts'
-import type { Lesson } from '../../src/features/course/lesson.ts'
-import { hasPassed, requireStudent } from '../../src/features/course/progress.ts'
-import { lessonNumber, lessons, requiredLessons } from '../../src/features/course/syllabus.ts'
+import { hasPassed, listRequired, requireStudent } from '../../src/features/course/progress.ts'
+import { describeOpenChallenges, lessonsTable, listTotals } from '../../src/features/course/summary.ts'
 
 export default defineCommand({
   aliases: { es: ['progreso', 'avance'] },
@@ -13,31 +12,19 @@ export default defineCommand({
   args: z.object({}),
   text: {
     en: {
-      summary: 'List the lessons, and which of them you have passed',
+      summary: 'List the lessons, which of them you have passed, and your grades',
       args: {},
       words: {
         title: '{passed} of {count} lessons passed',
         jump: 'Open any lesson by its number: `/pve learn start 1`. That replaces your cluster and keeps your progress.',
-        lesson: 'Lesson',
-        state: 'State',
-        passed: '✅ passed',
-        open: '▶ open',
-        optional: 'optional',
-        pending: 'to do',
       },
     },
     es: {
-      summary: 'Listar las lecciones y cuáles aprobaste',
+      summary: 'Listar las lecciones, cuáles aprobaste y tus notas',
       args: {},
       words: {
         title: '{passed} de {count} lecciones aprobadas',
         jump: 'Abre cualquier lección por su número: `/pve aprender empezar 1`. Eso reemplaza tu clúster y conserva tu progreso.',
-        lesson: 'Lección',
-        state: 'Estado',
-        passed: '✅ aprobada',
-        open: '▶ abierta',
-        optional: 'opcional',
-        pending: 'pendiente',
       },
     },
   },
@@ -47,23 +34,17 @@ export default defineCommand({
   },
   examples: [{ say: 'learn progress', refuses: 'course-off' }],
   plan({ asker: { language }, say, services }) {
-    const progress = requireStudent(services).progress()
-    const describeState = (lesson: Lesson): string => {
-      if (hasPassed(progress, lesson)) return say('passed')
-      if (lesson.id === progress.lessonId) return say('open')
-      return say(lesson.isOptional ? 'optional' : 'pending')
-    }
-    const passed = requiredLessons.filter((lesson) => hasPassed(progress, lesson))
+    const student = requireStudent(services)
+    const { lessons } = student
+    const progress = student.progress()
+
+    const required = listRequired(lessons)
+    const passed = required.filter((lesson) => hasPassed(progress, lesson))
     return answer({
-      title: say('title', { passed: passed.length, count: requiredLessons.length }),
-      text: say('jump'),
-      table: {
-        columns: [say('lesson'), say('state')],
-        rows: lessons.map((lesson) => [
-          `${lessonNumber(lesson)}. ${lesson.text[language].title}`,
-          describeState(lesson),
-        ]),
-      },
+      title: say('title', { passed: passed.length, count: required.length }),
+      text: [say('jump'), ...describeOpenChallenges(progress, lessons, language)].join('\n\n'),
+      fields: listTotals(progress, lessons, language),
+      table: lessonsTable(progress, lessons, language),
       actions: learnButtons(['start'], language),
     })
   },

@@ -1,16 +1,17 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
-import { planLesson } from '../../src/features/course/plans.ts'
-import { findOpenLesson, requireStudent } from '../../src/features/course/progress.ts'
-import { lessons } from '../../src/features/course/syllabus.ts'
+import { maxLessons } from '../../src/features/course/lesson.ts'
+import { planLesson } from '../../src/features/course/parts/guided.ts'
+import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'
+import { requireLesson, requireStudent } from '../../src/features/course/progress.ts'
 
 export default defineCommand({
   aliases: { es: ['empezar', 'iniciar', 'comenzar'] },
   role: 'anyone',
   risk: 'reads',
   cluster: false,
-  args: z.object({ lesson: arg.integer({ min: 1, max: lessons.length }).optional() }),
+  args: z.object({ lesson: arg.integer({ min: 1, max: maxLessons }).optional() }),
   positionals: ['lesson'],
   text: {
     en: {
@@ -32,9 +33,7 @@ export default defineCommand({
   ],
   plan(context) {
     const { args, services } = context
-    if (args.lesson !== undefined) return planLesson(lessons[args.lesson - 1]!, context)
-
-    const progress = requireStudent(services).progress()
-    return planLesson(findOpenLesson(progress) ?? lessons[0]!, context)
+    if (args.lesson === undefined) return requireOpenPart(services).show(context)
+    return planLesson(requireLesson(requireStudent(services), args.lesson), context)
   },
 })

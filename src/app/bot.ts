@@ -14,7 +14,7 @@ import { Inbox, startInbox } from '../engine/messaging/inbox.ts'
 import type { StoredCard } from '../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../engine/messaging/preferences.ts'
 import { ready } from '../engine/store/redis.ts'
-import { lessons } from '../features/course/syllabus.ts'
+import type { Lesson } from '../features/course/lesson.ts'
 import { RightsBoard } from '../features/doctor/rights-board.ts'
 import { probeCarrier } from '../features/incidents/oncall/heartbeat.ts'
 import { keepAudit, readEnds } from './audit.ts'
@@ -28,6 +28,7 @@ import { openSlack, openSlackClients, slackScopes } from './bot/slack.ts'
 import { openWeb } from './bot/web.ts'
 import type { ClassKeys } from './classroom/admission.ts'
 import { routeForms, routeNoteForm } from './classroom/dialogs.ts'
+import { loadConfiguredLessons } from './classroom/load-lessons.ts'
 import type { Registry } from './classroom/registry.ts'
 import { openRouter } from './classroom/router.ts'
 import { keepNodesKnown, openViews } from './clusters.ts'
@@ -65,6 +66,8 @@ interface BotOptions {
   labTime?: () => number
   /** For `quorum class`: people join the web chat with these. */
   classKeys?: ClassKeys
+  /** `quorum class` has loaded them, to show their faults. Otherwise they follow from the configuration. */
+  lessons?: readonly Lesson[]
 }
 
 /**
@@ -151,6 +154,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   services.alerts = alerts
 
   const folder = lab ? join(environment.dataDir, 'lab') : environment.dataDir
+  const lessons = options.lessons ?? (await loadConfiguredLessons(runtime))
   const router = await openRouter({ runtime, services, environment, key, folder, lessons }, membership)
   const { registry } = router
   closers.push(router.close)

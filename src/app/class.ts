@@ -1,5 +1,6 @@
 import { createHmac } from 'node:crypto'
 import { type Config, type Environment, loadConfig, loadKey } from '../config.ts'
+import type { Lesson } from '../features/course/lesson.ts'
 import { type Running, startBot } from './bot.ts'
 import { type ClassKeys, teacherIdentity } from './classroom/admission.ts'
 import { localMembership } from './membership.ts'
@@ -10,10 +11,17 @@ interface ClassOptions {
   /** The address at which students reach this machine. */
   publicUrl: string
   size: number
+  lessons: readonly Lesson[]
 }
 
 /** Starts the bot of `quorum class`, with a web chat and the course and nothing else. It reads no quorum.yaml and has no cluster of its own. */
-export async function startClass({ environment, listen, publicUrl, size }: ClassOptions): Promise<Running & ClassKeys> {
+export async function startClass({
+  environment,
+  listen,
+  publicUrl,
+  size,
+  lessons,
+}: ClassOptions): Promise<Running & ClassKeys> {
   const key = loadKey({ dataDir: environment.dataDir, env: {} })
 
   const defaults = loadConfig({ role: 'lab', env: {} })
@@ -28,7 +36,7 @@ export async function startClass({ environment, listen, publicUrl, size }: Class
   }
 
   const classKeys = deriveKeys(key)
-  const bot = await startBot({ config, environment, key, membership: localMembership(false), classKeys })
+  const bot = await startBot({ config, environment, key, membership: localMembership(false), classKeys, lessons })
   return { ...bot, ...classKeys }
 }
 

@@ -246,6 +246,7 @@ export function fileSchema(role: ProcessRole, folder: string) {
       students: list(somebody, '[ana, "slack:group:S1"]'),
       teachers: list(somebody, '[luis]', 0).prefault([]),
       size: wholeNumber(1, classSizes.largest).prefault(classSizes.usual),
+      lessons: folderPath(folder).optional(),
     }).optional(),
     blueprints: folderPath(folder).optional(),
     redis: map({ prefix: redisPrefix.prefault('quorum') }).prefault({}),

@@ -24,6 +24,8 @@ export interface Message {
   thread?: string
   job?: string
   incident?: string
+  /** The number of the lesson whose text this is. A page that shows the lesson next to the chat does not repeat it. */
+  lesson?: number
   event?: { kind: string; cluster: string } & Record<string, unknown>
   error?: MessageError
   /** On the card of a change: who asked for it. */

@@ -2,7 +2,7 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import { Dispatch } from '../../core/dispatch.ts'
 import { Unavailable } from '../../core/errors.ts'
 import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
-import { readLocale, readLocaleForLine } from '../../core/orders/read-order.ts'
+import { answerCardKey, readLocale, readLocaleForLine } from '../../core/orders/read-order.ts'
 import { conversationOf, isCourseChannel, isInOwnConversation } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import { expandReply } from '../../features/course/student-replies.ts'
@@ -54,7 +54,10 @@ export class ClassDispatch {
       text: expandReply(typed.text),
       target: conversationOf(identity),
     }
-    await this.#runInLab(seat, line, (dispatch) => dispatch.say(line))
+    await this.#runInLab(seat, line, (dispatch, lab) => {
+      lab.offeredLines.addTypedLine(line.text, answerCardKey(line, services))
+      return dispatch.say(line)
+    })
   }
 
   async click(clicked: Click): Promise<void> {

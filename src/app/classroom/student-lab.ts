@@ -7,7 +7,7 @@ import type { Order } from '../../core/orders/order.ts'
 import type { Preferences } from '../../core/services.ts'
 import { addActiveTime, addGivenLine } from '../../features/course/classroom/effort.ts'
 import { type NoticeCode, notice } from '../../features/course/classroom/notices.ts'
-import { OfferedLines } from '../../features/course/classroom/offered-lines.ts'
+import { normalizeLine, OfferedLines } from '../../features/course/classroom/offered-lines.ts'
 import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
 import { practiceCluster, type Student } from '../../features/course/classroom/student.ts'
 import {
@@ -186,10 +186,12 @@ export class StudentLab {
     if (kind === 'act' && !hardwareCommands.includes(path)) return
 
     const origin = this.offeredLines.has(line) ? 'card' : 'own'
+    // The card of a cut says how to undo it, and the page has switches for both, so those are no hints.
+    const isHint = origin === 'card' && kind === 'run'
     const { changes = [], progress } = this.#record
     await this.#update({
       changes: [...changes, { path, line, title, explain, origin } as const].slice(-maxKeptChanges),
-      progress: origin === 'card' ? addGivenLine(progress, this.offeredLines.normalize(line)) : progress,
+      progress: isHint ? addGivenLine(progress, normalizeLine(line, this.services.catalogue)) : progress,
     })
   }
 

@@ -13,7 +13,7 @@ import {
   gradeStudent,
 } from '../../features/course/classroom/gradebook.ts'
 import { countPassed, countRequired, numberTitles, progressTable } from '../../features/course/classroom/results.ts'
-import { course } from '../../features/course/course.ts'
+import { viewOpenPart } from '../../features/course/parts/open-part.ts'
 import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
@@ -86,7 +86,7 @@ function classroomPorts(registry: Registry): ClassroomPorts {
       const seat = await requireSeat(identity)
       const state = (await seat.open()).state()
       const { progress, chosenLanguage = language } = seat.record
-      const lesson = course.view(progress, chosenLanguage)
+      const lesson = viewOpenPart(progress, registry.lessons, chosenLanguage)
       const passedCount = countPassed(progress, registry.lessons)
       return { ...state, course: { lesson, passedCount, lessonCount: countRequired(registry.lessons) } }
     },

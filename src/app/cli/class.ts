@@ -6,6 +6,7 @@ import { isLinkLocal, isLoopback } from '../../config/address.ts'
 import { classSizes } from '../../config/schema.ts'
 import { parseRedisUrl, readEnvironment } from '../../config.ts'
 import { fill, type Language } from '../../core/language.ts'
+import type { LoadedLessons } from '../classroom/load-lessons.ts'
 import { superviseRedis } from '../supervise-redis.ts'
 import { runUntilSignal } from './run-until-signal.ts'
 import { languageOption } from './terminal-language.ts'
@@ -19,6 +20,10 @@ const texts = {
   Teacher   {url}/teach?key={teacherKey}  (keep this link to yourself)
   Data      {dataDir}
   Stop      Ctrl-C; progress and clusters are kept`,
+    lessons: 'Your own lessons: {titles}',
+    leftOut: 'A file with a fault is left out. Correct it and start the class again; progress is kept.',
+    faulty: 'Correct the faults above, then check again.',
+    noFolder: '--check needs the folder of your lessons: quorum class --lessons FOLDER --check',
     local: 'Only this machine can open these links. Connect it to the network of the room, then start the class again.',
     others: 'If students cannot open the link, start with --address and another address of this machine: {addresses}',
     EADDRINUSE: 'Port {port} is in use. Choose another one with --port.',
@@ -32,6 +37,10 @@ const texts = {
   Docente      {url}/teach?key={teacherKey}  (no compartas este enlace)
   Datos        {dataDir}
   Detener      Ctrl-C; el progreso y los clústeres se conservan`,
+    lessons: 'Tus lecciones: {titles}',
+    leftOut: 'Un archivo con errores queda fuera. Corrígelo e inicia la clase otra vez; el progreso se conserva.',
+    faulty: 'Corrige los errores de arriba y vuelve a comprobar.',
+    noFolder: '--check necesita la carpeta de tus lecciones: quorum class --lessons CARPETA --check',
     local: 'Solo este equipo puede abrir estos enlaces. Conéctalo a la red del aula e inicia la clase otra vez.',
     others:
       'Si los estudiantes no pueden abrir el enlace, inicia con --address y otra dirección de este equipo: {addresses}',
@@ -45,6 +54,8 @@ interface Options {
   address: string
   port: number
   size: number
+  lessons?: string
+  check?: true
   language: Language
 }
 
@@ -58,14 +69,39 @@ export function configure(command: Command): void {
       wholeNumberUpTo(classSizes.largest),
       classSizes.usual,
     )
+    .option('--lessons <folder>', 'folder with lesson files of your own')
+    .option('--check', 'only check the lesson files')
     .addOption(languageOption())
-    .action(runClass)
+    .action((options: Options) => (options.check ? checkLessons(options) : runClass(options)))
 }
 
-async function runClass({ address, port, size, language }: Options): Promise<void> {
+/** Loads the lessons, and prints the faults and the titles of the teacher's own. */
+async function loadAndReport({ lessons: folder, language }: Options): Promise<LoadedLessons> {
+  const { describeFileFault, loadLessons } = await import('../classroom/load-lessons.ts')
+  const { lessons, faults } = await loadLessons(folder)
+  for (const fault of faults) console.error(describeFileFault(fault, language))
+
+  const titles = lessons.flatMap(({ isBuiltIn, title }, index) => (isBuiltIn ? [] : `${index + 1}. ${title[language]}`))
+  if (titles.length > 0) console.log(fill(texts[language].lessons, { titles: titles.join(' · ') }))
+  return { lessons, faults }
+}
+
+async function checkLessons(options: Options): Promise<void> {
+  const say = texts[options.language]
+  if (options.lessons === undefined) throw new UserError(say.noFolder)
+
+  const { faults } = await loadAndReport(options)
+  if (faults.length > 0) throw new UserError(say.faulty)
+}
+
+async function runClass(options: Options): Promise<void> {
+  const { address, port, size, language } = options
   const say = texts[language]
   const addresses = ownAddresses()
   if (!addresses.includes(address)) throw new UserError(fill(say.address, { address, addresses: addresses.join(', ') }))
+
+  const { lessons, faults } = await loadAndReport(options)
+  if (faults.length > 0) console.error(say.leftOut)
 
   const shell = readEnvironment()
   const dataDir = join(shell.dataDir, 'class')
@@ -75,12 +111,16 @@ async function runClass({ address, port, size, language }: Options): Promise<voi
   const [redis, { startClass }] = await Promise.all([superviseRedis(dataDir, console.error), import('../class.ts')])
   const environment = { dataDir, redis: parseRedisUrl(redis.url), logLevel: 'error', color: shell.color } as const
   const url = `http://${address}:${port}`
-  const running = await startClass({ environment, listen: { host: address, port }, publicUrl: url, size }).catch(
-    (error: NodeJS.ErrnoException) => {
-      if (error.syscall !== 'listen') throw error
-      throw new UserError(fill(error.code === 'EACCES' ? say.EACCES : say.EADDRINUSE, { port }))
-    },
-  )
+  const running = await startClass({
+    environment,
+    listen: { host: address, port },
+    publicUrl: url,
+    size,
+    lessons,
+  }).catch((error: NodeJS.ErrnoException) => {
+    if (error.syscall !== 'listen') throw error
+    throw new UserError(fill(error.code === 'EACCES' ? say.EACCES : say.EADDRINUSE, { port }))
+  })
   runUntilSignal({ close: () => running.close().finally(redis.stop) })
 
   console.log(fill(say.ready, { size, url, dataDir, pin: running.pin, teacherKey: running.teacherKey }))

@@ -38,14 +38,8 @@ export const refuseFile = (code: FaultCode): { faults: BlueprintFault[] } => ({
 
 /** Reads a blueprint, or lists all its faults. It contains no secrets, so `${…}` is plain text. */
 export function parseBlueprint(text: string): { blueprint: Blueprint } | { faults: BlueprintFault[] } {
-  const { source, faults: syntaxFaults } = readSource(text)
-  if (!source || syntaxFaults.length > 0) {
-    const faults = syntaxFaults.map(({ line, column, path, cause }) => {
-      return { line, column, path, code: faultCodes[cause] ?? 'syntax' }
-    })
-    return { faults }
-  }
-  if (source.data === undefined || source.data === null) return refuseFile('empty')
+  const { source, faults: syntaxFaults } = readYaml(text)
+  if (!source || syntaxFaults.length > 0) return { faults: syntaxFaults }
 
   const parsed = blueprintSchema.safeParse(source.data, { reportInput: true })
   if (!parsed.success) {
@@ -58,12 +52,23 @@ export function parseBlueprint(text: string): { blueprint: Blueprint } | { fault
   return { blueprint: parsed.data }
 }
 
-const byPosition = (a: BlueprintFault, b: BlueprintFault): number => a.line - b.line || a.column - b.column
+/** Reads YAML that is not empty. Its faults have codes, so that they can be shown in the reader's language. */
+export function readYaml(text: string): { source?: Source | undefined; faults: BlueprintFault[] } {
+  const { source, faults: syntaxFaults } = readSource(text)
+  const faults = syntaxFaults.map(({ line, column, path, cause }) => {
+    return { line, column, path, code: faultCodes[cause] ?? 'syntax' }
+  })
+
+  const isEmpty = faults.length === 0 && (source?.data === undefined || source.data === null)
+  return isEmpty ? refuseFile('empty') : { source, faults }
+}
+
+export const byPosition = (a: BlueprintFault, b: BlueprintFault): number => a.line - b.line || a.column - b.column
 
 const locate = (path: Path, source: Source) => ({ ...source.at(path), path: pathText(path) })
 
 /** Turns one of zod's issues into faults with a code, which can be shown in the reader's language. */
-function translateIssue(issue: z.core.$ZodIssue, source: Source): BlueprintFault[] {
+export function translateIssue(issue: z.core.$ZodIssue, source: Source): BlueprintFault[] {
   const path = issue.path as Path
   if (issue.code === 'unrecognized_keys') {
     // The schema puts the keys that it knows into the message of this issue.

@@ -37,7 +37,10 @@ export async function readBlueprint(blueprints: Blueprints, given: string) {
   throw new Refused('blueprint-unknown', { given, files: files.join(', ') || '-', first: files[0] ?? 'azuay.yaml' })
 }
 
-export function describeFault({ code, expects, near }: BlueprintFault, { blueprint: words }: Words): string {
+export function describeFault(
+  { code, expects, near }: BlueprintFault,
+  { blueprint: words }: Pick<Words, 'blueprint'>,
+): string {
   const wanted = expects && fill(words.expects[expects], { words: wordsOf[expects]?.join(', ') })
   return fill(words.faults[code], { ...yamlLimits, near, expects: wanted })
 }

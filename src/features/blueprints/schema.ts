@@ -127,14 +127,14 @@ function diagnoseValue(kind: Expected, value: unknown): Issue {
 }
 
 /** A list of words, also as Proxmox writes it: `images,rootdir`. */
-const wordList = <K extends Expected>(kind: K): z.ZodType<Value<K>[]> =>
+export const wordList = <K extends Expected>(kind: K): z.ZodType<Value<K>[]> =>
   z.preprocess(
     (value) => (typeof value === 'string' ? value.split(/[\s,;]+/).filter(Boolean) : value),
     z.array(leaf(kind)),
   )
 
 /** The schema of a single value of a kind. */
-function leaf<K extends Expected>(kind: K) {
+export function leaf<K extends Expected>(kind: K) {
   return z.unknown().transform((value, context): Value<K> => {
     const parsed = value === undefined || typeof value === 'object' ? undefined : kinds[kind](clean(String(value)))
     if (parsed !== undefined) return parsed as Value<K>
@@ -145,7 +145,7 @@ function leaf<K extends Expected>(kind: K) {
 }
 
 /** An object without further keys. The message of its error is the list of allowed keys. */
-const map = <S extends z.core.$ZodLooseShape>(shape: S) =>
+export const map = <S extends z.core.$ZodLooseShape>(shape: S) =>
   z.strictObject(shape, { error: () => Object.keys(shape).join(' ') })
 
 const cluster = map({

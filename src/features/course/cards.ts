@@ -1,9 +1,12 @@
+/** The pieces of the cards that the guided part and the challenge share. */
 import type { Answer } from '../../core/command.ts'
+import { Refused } from '../../core/errors.ts'
 import { fill, type Language } from '../../core/language.ts'
 import { type Action, commandButton } from '../../core/message.ts'
-import { findTerm } from './glossary.ts'
-import { answerLetters, type Lesson } from './lesson.ts'
-import { lessonNumber, requiredLessons } from './syllabus.ts'
+import type { Services } from '../../core/services.ts'
+import type { Finding } from './checks/finding.ts'
+import { type AnswerLetter, answerLetters, type Question } from './lesson.ts'
+import { toCardText } from './lessons/markdown.ts'
 import { courseTexts } from './texts.ts'
 
 export type LearnButton = keyof typeof courseTexts.en.buttons
@@ -11,37 +14,60 @@ export type LearnButton = keyof typeof courseTexts.en.buttons
 export const learnButtons = (names: readonly LearnButton[], language: Language): Action[] =>
   names.map((name) => commandButton(`learn ${name}`, courseTexts[language].buttons[name]))
 
-export function describeTopic(lesson: Lesson, language: Language): string {
-  const terms = lesson.terms.map((name) => findTerm(name)?.[language].name ?? name)
-  const termsLine = fill(courseTexts[language].terms, { terms: terms.join(', '), first: terms[0]?.toLowerCase() })
-  return [...lesson.text[language].explanation, termsLine].join('\n\n')
+export const viewButtons = (names: readonly LearnButton[], language: Language): { label: string; line: string }[] =>
+  names.map((name) => ({ label: courseTexts[language].buttons[name], line: `learn ${name}` }))
+
+/** @param about the rest of each button's command, so that the buttons of an old card cannot answer a later question */
+export function describeQuestion(
+  { text, answers }: Question,
+  about: string,
+  language: Language,
+): { text: string; actions: Action[] } {
+  const letters = answerLetters.slice(0, answers.length)
+  const options = answers.map(
+    (answer, index) => `${letters[index]!.toUpperCase()}) ${toCardText(answer.text[language])}`,
+  )
+  return {
+    text: [toCardText(text[language]), options.join('\n'), courseTexts[language].howToAnswer].join('\n\n'),
+    actions: letters.map((letter) => commandButton(`learn answer ${letter} ${about}`, letter.toUpperCase())),
+  }
 }
 
-export function describeTask(lesson: Lesson, language: Language): string {
-  const { goal, steps } = lesson.text[language]
-  return [fill(courseTexts[language].goal, { goal }), ...steps.map((step, index) => `${index + 1}. ${step}`)].join('\n')
+/** @throws Refused `no-such-answer` */
+export function requireAnswer({ answers }: Question, letter: AnswerLetter): Question['answers'][number] {
+  const answer = answers[answerLetters.indexOf(letter)]
+  if (!answer) throw new Refused('no-such-answer', { letters: answerLetters.slice(0, answers.length).join(', ') })
+  return answer
 }
 
-export function lessonCard(lesson: Lesson, language: Language): Answer {
+/** Says what is missing, and which jobs may still supply it. */
+export async function notDoneCard(
+  title: string,
+  findings: readonly Finding[],
+  { jobs }: Services,
+  language: Language,
+): Promise<Answer> {
+  const sentences = new Set(findings.map(({ says }) => `• ${toCardText(says[language])}`))
+  const liveJobs = await jobs.list({ live: true, most: 3 })
+  const busy = liveJobs.map((job) => fill(courseTexts[language].busy, { job: job.title }))
+
+  const actions = learnButtons(['check', 'hint', 'start'], language)
+  return { title, state: 'warning', text: [...sentences, ...busy].join('\n'), actions }
+}
+
+export const listCommands = (findings: readonly Finding[]): string[] => [
+  ...new Set(findings.flatMap(({ commands }) => commands)),
+]
+
+/** The last hint. It follows from the state of the cluster, so it never repeats what the student has done. */
+export function describeSolution(findings: readonly Finding[], language: Language): string {
   const texts = courseTexts[language]
-  const values = { number: lessonNumber(lesson), count: requiredLessons.length, title: lesson.text[language].title }
-  return {
-    title: fill(lesson.isOptional ? texts.optionalTitle : texts.title, values),
-    state: 'info',
-    text: [describeTopic(lesson, language), describeTask(lesson, language), texts.whenDone].join('\n\n'),
-    actions: learnButtons(['check', 'hint'], language),
-  }
-}
+  if (findings.length === 0) return texts.nothingMissing
 
-/** Its buttons name the lesson, so that those of an old card cannot answer a later question. */
-export function questionCard(lesson: Lesson, language: Language): Answer {
-  const { question, answers } = lesson.text[language]
-  const number = lessonNumber(lesson)
-  const options = answerLetters.map((letter) => `${letter.toUpperCase()}) ${answers[letter].text}`)
-  return {
-    title: fill(courseTexts[language].taskDone, { number }),
-    state: 'ok',
-    text: [question, options.join('\n'), courseTexts[language].howToAnswer].join('\n\n'),
-    actions: answerLetters.map((letter) => commandButton(`learn answer ${letter} ${number}`, letter.toUpperCase())),
-  }
+  const commands = listCommands(findings)
+  if (commands.length === 0)
+    return [...findings.map(({ says }) => toCardText(says[language])), texts.onlyWait].join('\n\n')
+
+  const steps = commands.map((line, index) => `${index + 1}. \`/pve ${line}\``)
+  return [[texts.solution, ...steps].join('\n'), texts.startOver].join('\n\n')
 }

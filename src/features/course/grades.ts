@@ -44,11 +44,10 @@ export function markExam({ exams = [] }: Progress): Marks | undefined {
   return { hintCount, wrongAnswerCount, minutes: toMinutes(activeSeconds), grade }
 }
 
-/** The mean grade of the required lessons, to one decimal. A lesson without a grade counts as 0. */
+/** The mean grade of the required challenges, to one decimal. One that is not done counts as 0. */
 export function averageGrade({ results }: Progress, lessons: readonly Lesson[]): number {
-  const grades = lessons
-    .filter(({ isOptional }) => !isOptional)
-    .map(({ id }) => gradeChallenge(results[id]?.challenge) ?? 0)
+  const graded = lessons.filter(({ isOptional, drawChallenge }) => !isOptional && drawChallenge)
+  const grades = graded.map(({ id }) => gradeChallenge(results[id]?.challenge) ?? 0)
   const sum = grades.reduce((total, grade) => total + grade, 0)
   return Math.round((10 * sum) / grades.length) / 10
 }

@@ -1,56 +1,70 @@
-import { fill, type Language, type Values } from '../../core/language.ts'
+import type { Explanation } from '../../core/command.ts'
+import type { Language } from '../../core/language.ts'
 import type { Services } from '../../core/services.ts'
 import type { Proxmox, Resources } from '../../proxmox/port.ts'
+import type { Check } from './checks/schema.ts'
 import type { StartingState } from './classroom/starting-state.ts'
-import type { Progress } from './classroom/student.ts'
+import type { ClusterHappening, Progress } from './classroom/student.ts'
+import type { PictureName } from './pictures/pictures.ts'
 
-export const answerLetters = ['a', 'b', 'c'] as const
+export const answerLetters = ['a', 'b', 'c', 'd'] as const
 export type AnswerLetter = (typeof answerLetters)[number]
 
+/** The built-in lessons and those of a teacher together. */
+export const maxLessons = 60
+
+/** A lesson in one language has the same text for every reader. */
+export type Text = Record<Language, string>
+
+/** A lesson file, read. Its texts are Markdown, and a command in them is `/pve …` between backticks. */
 export interface Lesson {
-  /** Progress is stored under it, so it never changes. */
+  /** Progress is stored under it. It follows from the name of the file. */
   id: string
-  title: Record<Language, string>
+  isBuiltIn: boolean
   /** The course is complete without it. */
-  isOptional?: boolean
-  start: StartingState
-  /** The English names of the glossary's terms that the lesson introduces. */
+  isOptional: boolean
+  title: Text
+  explanation: Text
+  picture: PictureName | undefined
+  /** The glossary's terms that the lesson introduces. */
   terms: readonly string[]
-  text: Record<Language, LessonText>
-  rightAnswer: AnswerLetter
-  /** What is missing from the goal. It judges the result, not the commands that led to it. */
-  check(facts: LessonFacts): Promise<Finding[]> | Finding[]
+  /** What the lesson shows of Proxmox itself, in addition to the student's own changes. */
+  inProxmox: readonly ProxmoxWay[]
+  guided: Task & { steps: readonly Text[] }
+  /** Draws the challenge of a student. A lesson without one has no grade. */
+  drawChallenge: ((seed: number) => Task) | undefined
 }
 
-/** A command is written as `/pve …` between backticks, so that each chat shows it in its own syntax. */
-interface LessonText {
-  title: string
-  /** Paragraphs. */
-  explanation: readonly string[]
-  /** Everything that `check` requires. */
-  goal: string
-  steps: readonly string[]
-  /** Each reveals more than the one before. With the steps, they contain every command that the goal needs. */
-  hints: readonly string[]
-  question: string
-  /** `feedback` says why the answer is right or wrong. */
-  answers: Record<AnswerLetter, { text: string; feedback: string }>
+export interface ProxmoxWay {
+  title: Text
+  explain: Record<Language, Explanation>
+}
+
+/** What the guided part and the challenge both have. */
+export interface Task {
+  start: StartingState
+  /** The VMIDs of the guests of that state, so that a check finds one that was renamed. */
+  vmidByName: ReadonlyMap<string, number>
+  goal: Text
+  checks: readonly Check[]
+  /** After these comes one more, which spells out the commands for what is still missing. */
+  hints: readonly Text[]
+  question: Question
+}
+
+export interface Question {
+  text: Text
+  /** In the order of their letters. `feedback` says why the answer is right or wrong. */
+  answers: readonly { text: Text; feedback: Text; isRight: boolean }[]
 }
 
 /** What a check can read. `guests` have their current power state, and those of a node that is down have none. */
 export interface LessonFacts extends Resources {
   /** The nodes that have power and network, and that the cluster shows as online. */
   onlineNodes: readonly string[]
+  history: readonly ClusterHappening[]
   progress: Progress
   proxmox: Proxmox
   services: Pick<Services, 'drills' | 'incidents'>
   signal: AbortSignal
 }
-
-/** A sentence that says what is missing. */
-export type Finding = Record<Language, string>
-
-export const fillFinding = ({ en, es }: Finding, values: Values): Finding => ({
-  en: fill(en, values),
-  es: fill(es, values),
-})

@@ -2,7 +2,8 @@
 
 export const criteria = ['scalability', 'storage', 'ha', 'resources', 'installation', 'support'] as const
 
-export type Weights = Record<(typeof criteria)[number], number>
+export type Criterion = (typeof criteria)[number]
+export type Weights = Record<Criterion, number>
 
 /** Scores from 1 (weak) to 3 (strong). */
 export const platforms = [

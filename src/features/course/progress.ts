@@ -1,8 +1,7 @@
 import { Refused } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
 import type { LessonResult, Progress, Student } from './classroom/student.ts'
-import type { Lesson } from './lesson.ts'
-import { lessons } from './syllabus.ts'
+import type { Lesson, Task } from './lesson.ts'
 
 /** @throws Refused `course-off` */
 export function requireStudent({ student }: Services): Student {
@@ -10,23 +9,44 @@ export function requireStudent({ student }: Services): Student {
   return student
 }
 
-export const findOpenLesson = ({ lessonId }: Progress): Lesson | undefined => lessons.find(({ id }) => id === lessonId)
+/** There is none before the first lesson, and after the teacher has removed the file of the open one. */
+export const findOpenLesson = ({ lessonId }: Progress, lessons: readonly Lesson[]): Lesson | undefined =>
+  lessons.find(({ id }) => id === lessonId)
 
 /** @throws Refused `no-lesson` */
 export function requireOpenLesson(student: Student): Lesson {
-  const lesson = findOpenLesson(student.progress())
+  const lesson = findOpenLesson(student.progress(), student.lessons)
   if (!lesson) throw new Refused('no-lesson')
   return lesson
 }
 
+/** Finds the lesson with this number, or without one the open lesson. @throws Refused `no-such-lesson`, `no-lesson` */
+export function requireLesson(student: Student, number: number | undefined): Lesson {
+  if (number === undefined) return requireOpenLesson(student)
+
+  const lesson = student.lessons[number - 1]
+  if (!lesson) throw new Refused('no-such-lesson', { number, last: student.lessons.length })
+  return lesson
+}
+
+/** Anything that replaces the cluster would end the exam. @throws Refused `exam-is-open` */
+export function refuseDuringExam({ part, exams = [] }: Progress): void {
+  if (part === 'exam' && exams.at(-1)?.grade === undefined) throw new Refused('exam-is-open')
+}
+
+export const lessonNumber = (lesson: Lesson, lessons: readonly Lesson[]): number => lessons.indexOf(lesson) + 1
+
+export const listRequired = (lessons: readonly Lesson[]): Lesson[] => lessons.filter(({ isOptional }) => !isOptional)
+
 export const resultOf = ({ results }: Progress, { id }: Lesson): LessonResult =>
   results[id] ?? { checkCount: 0, hintCount: 0 }
 
+/** A lesson is passed by its guided part. Its challenge gives the grade. */
 export const hasPassed = (progress: Progress, lesson: Lesson): boolean =>
   resultOf(progress, lesson).passedAt !== undefined
 
 /** The next required lesson that is not passed, going on from the open one and then from the first. */
-export function findNextLesson(progress: Progress): Lesson | undefined {
+export function findNextLesson(progress: Progress, lessons: readonly Lesson[]): Lesson | undefined {
   const openIndex = lessons.findIndex(({ id }) => id === progress.lessonId)
   const candidates = [...lessons.slice(openIndex + 1), ...lessons]
   return candidates.find((lesson) => !lesson.isOptional && !hasPassed(progress, lesson))
@@ -38,8 +58,16 @@ export async function saveResult(student: Student, lesson: Lesson, change: Parti
   await student.saveProgress({ ...progress, results })
 }
 
-/** Replaces the student's cluster with the lesson's starting state. All results stay. */
-export async function openLesson(student: Student, lesson: Lesson): Promise<void> {
-  await student.cluster.reset(lesson.start)
-  await student.saveProgress({ ...student.progress(), lessonId: lesson.id, triedWeights: [] })
+export const isOpen = ({ lessonId, part = 'guided' }: Progress, lesson: Lesson, wanted: Progress['part']): boolean =>
+  lessonId === lesson.id && part === wanted
+
+/** Replaces the student's cluster with the starting state of a part of a lesson. All results stay. */
+export async function openPart(
+  student: Student,
+  lesson: Lesson,
+  part: 'guided' | 'challenge',
+  { start }: Task,
+): Promise<void> {
+  await student.cluster.reset(start)
+  await student.saveProgress({ ...student.progress(), lessonId: lesson.id, part, triedWeights: [] })
 }

@@ -1,31 +1,65 @@
 import { Unavailable } from '../../core/errors.ts'
 import { readFromNodes } from '../../core/guests/find.ts'
 import { PveError } from '../../proxmox/errors.ts'
+import { checkComparison } from './checks/comparison.ts'
+import { type Finding, missing } from './checks/finding.ts'
+import { checkGuest } from './checks/guest.ts'
+import { checkBridge, checkCluster, checkOffline, checkOnline, checkUpdates } from './checks/nodes.ts'
+import type { Check } from './checks/schema.ts'
+import { checkCeph, checkStorage } from './checks/storage.ts'
 import type { NodeSwitches, Student } from './classroom/student.ts'
-import type { Finding, Lesson, LessonFacts } from './lesson.ts'
-
-const unreadable = {
-  en: 'A node does not answer. If you have cut it, bring it back with `/pve learn restore`. Otherwise check again in a moment, or start over with `/pve learn reset`.',
-  es: 'Un nodo no responde. Si lo cortaste, recupéralo con `/pve aprender reconectar`. Si no, comprueba de nuevo en un momento, o empieza otra vez con `/pve aprender reiniciar`.',
-}
+import type { LessonFacts, Task } from './lesson.ts'
 
 const timeoutMs = 8000
 
 export const isDisconnected = ({ power, network }: NodeSwitches): boolean => power === 'off' || network === 'cut'
 
-/** What is missing from a lesson's goal on the student's cluster. A cluster that does not answer is a finding too. */
-export async function runCheck(
-  lesson: Lesson,
-  student: Student,
-  services: LessonFacts['services'],
-): Promise<Finding[]> {
+/** What is missing from the goal of a task on the student's cluster. A cluster that does not answer is a finding too. */
+export async function runCheck(task: Task, student: Student, services: LessonFacts['services']): Promise<Finding[]> {
   const signal = AbortSignal.timeout(timeoutMs)
   try {
-    return await lesson.check(await readFacts(student, services, signal))
+    const facts = await readFacts(student, services, signal)
+    const findings: Finding[] = []
+    for (const check of task.checks) findings.push(...reword(await judge(check, facts, task), check))
+    return findings
   } catch (error) {
-    if (error instanceof Unavailable || error instanceof PveError || signal.aborted) return [unreadable]
+    if (error instanceof Unavailable || error instanceof PveError || signal.aborted) return [missing('unreadable', {})]
     throw error
   }
+}
+
+function judge(check: Check, facts: LessonFacts, task: Task): Finding[] | Promise<Finding[]> {
+  switch (check.kind) {
+    case 'guest':
+      return checkGuest(check, facts, task)
+    case 'online':
+      return checkOnline(check.online, facts)
+    case 'offline':
+      return checkOffline(check, facts)
+    case 'cluster':
+      return checkCluster(check, facts)
+    case 'updates':
+      return checkUpdates(check, facts)
+    case 'bridge':
+      return checkBridge(check, facts)
+    case 'storage':
+      return checkStorage(check, facts)
+    case 'ceph':
+      return checkCeph(check, facts)
+    case 'comparison':
+      return checkComparison(check, facts)
+  }
+}
+
+/** Applies the `says` and the `solution` of a check. A cluster that has to be reset says so in any case. */
+function reword(findings: Finding[], { says, solution }: Check): Finding[] {
+  const needsReset = findings.some(({ commands }) => commands.includes('learn reset'))
+  if (needsReset) return findings
+
+  return findings.map((finding) => ({
+    says: says ?? finding.says,
+    commands: solution?.map((line) => line.replace(/^\/pve\s+/, '')) ?? finding.commands,
+  }))
 }
 
 /** Proxmox's list of resources is up to ten seconds old, and students check right after a change. So the nodes are asked. */
@@ -54,5 +88,6 @@ export async function readFacts(
     const current = currentByVmid.get(guest.vmid)
     return { ...guest, name: current?.name || guest.name, status: current?.status ?? 'unknown' }
   })
-  return { ...resources, guests, onlineNodes, progress: student.progress(), proxmox, services, signal }
+  const history = student.cluster.history()
+  return { ...resources, guests, onlineNodes, history, progress: student.progress(), proxmox, services, signal }
 }

@@ -1,73 +1,34 @@
-import { expect, onTestFinished, test } from 'vitest'
-import { runStep } from '../../../src/app/classroom/run-step.ts'
-import { startSimulation } from '../../../src/app/classroom/simulation.ts'
-import { lessonCard } from '../../../src/features/course/cards.ts'
+import { expect, test } from 'vitest'
 import type { StartingStep } from '../../../src/features/course/classroom/starting-state.ts'
-import type { Progress, Student } from '../../../src/features/course/classroom/student.ts'
-import { findTerm } from '../../../src/features/course/glossary.ts'
-import { runCheck } from '../../../src/features/course/run-check.ts'
-import { call, createVm, db1, startVm, waitForStatistics, web1 } from '../../../src/features/course/starting-steps.ts'
-import { lessons } from '../../../src/features/course/syllabus.ts'
-import type { DrillReport } from '../../../src/features/drills/report/report.ts'
-import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
+import { readBuiltInLessons } from '../../../src/features/course/lessons/lesson-folder.ts'
+import { call, createVm, startVm } from '../../../src/features/course/starting-steps.ts'
 import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
 import { formCluster } from '../../../src/simulator/hosts.ts'
-import { MemoryDrills } from '../../commands/fixtures/memory-drills.ts'
-import { MemoryIncidents } from '../../commands/fixtures/memory-incidents.ts'
+import { openTask } from './lesson-cluster.ts'
 
-/** A lesson's starting state. `after` changes it through the simulator's API and returns what the check finds missing. */
-async function open(id: string) {
-  const lesson = lessons.find((one) => one.id === id)!
-  const sim = await startSimulation(lesson.start)
-  const proxmox = createProxmoxWriter({
-    cluster: 'practice',
-    endpoints: sim.endpoints.slice(0, 1),
-    auth: { token: sim.readToken },
-    tls: { ca: sim.ca },
-  })
-  onTestFinished(async () => {
-    await proxmox.close()
-    await sim.close()
-  })
-  const progress: Progress = { results: {} }
-  const reports: DrillReport[] = []
-  const services = {
-    drills: Object.assign(new MemoryDrills(), { list: async () => reports }),
-    incidents: new MemoryIncidents((a, b) => a === b),
-  }
-  const student = {
-    progress: () => progress,
-    cluster: { proxmox: () => proxmox, nodes: () => sim.cluster.nodes },
-  } as unknown as Student
-  async function after(...steps: StartingStep[]) {
-    for (const step of [...steps, waitForStatistics]) await runStep(sim.cluster, step)
-    const missing = await runCheck(lesson, student, services)
-    expect(missing.map(({ en, es }) => en + es).join()).not.toMatch(/[{}]/)
-    return missing.map(({ en }) => en).join('\n') || 'passed'
-  }
-  return { sim, progress, reports, after }
-}
+const open = (id: string) => openTask(readBuiltInLessons().find((lesson) => lesson.id === id)!.guided)
 
+const web1 = { vmid: 100, name: 'web1' }
+const db1 = { vmid: 101, name: 'db1' }
 const cut = (node: string): StartingStep => ({ kind: 'cut-power', node })
 const restore = (node: string): StartingStep => ({ kind: 'restore-power', node })
 const wait = (seconds: number): StartingStep => ({ kind: 'wait', seconds })
 const vm100 = '/nodes/pve1/qemu/100'
 
-test.each(lessons)('$id fits into one chat message, and the glossary has its terms', (lesson) => {
-  expect(lesson.terms.filter((term) => !findTerm(term))).toEqual([])
-  for (const language of ['en', 'es'] as const) expect(lessonCard(lesson, language).text!.length).toBeLessThan(2000)
+test('web1 does not count as moved without stopping if it was stopped, migrated and started', async () => {
+  const { after, solution } = await open('why-converge')
+  const migrate = call('POST', `${vm100}/migrate`, { target: 'pve3' })
+  const steps = [startVm(db1, 'pve2'), call('POST', `${vm100}/status/stop`), migrate, startVm(web1, 'pve3')]
+  expect(await after(...steps)).toMatch(/^web1 was stopped on the way/)
+  expect(await solution()).toEqual(['learn reset'])
 })
 
-test('web1 may go to any other node, also while stopped, and may be renamed', async () => {
+test('web1 may go to any other node, and may be renamed', async () => {
   const { after } = await open('why-converge')
   expect(await after()).toContain('db1 is not running')
   expect(await after(startVm(db1, 'pve2'))).toContain('still on pve1')
-  expect(
-    await after(call('POST', `${vm100}/status/stop`), call('POST', `${vm100}/migrate`, { target: 'pve3' })),
-  ).toContain('web1 is not running')
-  expect(await after(call('PUT', '/nodes/pve3/qemu/100/config', { name: 'shop' }), startVm(web1, 'pve3'))).toBe(
-    'passed',
-  )
+  expect(await after(call('POST', `${vm100}/migrate`, { target: 'pve3', online: 1 }))).toBe('passed')
+  expect(await after(call('PUT', '/nodes/pve3/qemu/100/config', { name: 'shop' }))).toBe('passed')
   expect(await after(cut('pve3'))).toContain('pve3, which is offline')
   expect(
     await after(call('POST', '/nodes/pve2/qemu/101/status/stop'), call('DELETE', '/nodes/pve2/qemu/101')),
@@ -92,23 +53,24 @@ test('every node needs a repository that works', async () => {
   for (const node of sim.cluster.nodes)
     node.repositories = { 'no-subscription': true, enterprise: node.name === 'pve3' }
   expect(await after()).toMatch(/^pve3 cannot get updates/)
-  expect(await after(cut('pve3'))).toContain('Missing: pve3')
+  expect(await after(cut('pve3'))).toContain('Not online: pve3')
   sim.cluster.nodes[2]!.repositories = { 'no-subscription': true }
   expect(await after(restore('pve3'), wait(20))).toBe('passed')
 })
 
 test('the bridge may have any common name, and may use a bond', async () => {
-  const { after } = await open('network')
+  const { after, solution } = await open('network')
   const bridge = (node: string, iface: string, ports = {}) => [
     call('POST', `/nodes/${node}/network`, { iface, type: 'bridge', autostart: 1, ...ports }),
     call('PUT', `/nodes/${node}/network`),
   ]
   const onCard = { bridge_ports: 'eno2' }
   expect(await after(...bridge('pve1', 'vmbr7', onCard))).toMatch(/^pve2 has no second bridge/)
+  expect(await solution()).toEqual(['pve2', 'pve3'].map((node) => `node network ${node} vmbr7 type:bridge ports:eno2`))
   expect(await after(...bridge('pve2', 'vmbr7', onCard), ...bridge('pve3', 'vmbr5'))).toMatch(
     /^pve3 has no second bridge/,
   )
-  expect(await after(...bridge('pve3', 'vmbr8', onCard))).toContain('different names')
+  expect(await after(...bridge('pve3', 'vmbr8', onCard))).toContain('is called vmbr8, not vmbr7')
   const bond = call('POST', '/nodes/pve3/network', { iface: 'bond0', type: 'bond', slaves: 'eno2', autostart: 1 })
   expect(
     await after(
@@ -129,7 +91,7 @@ test('the cluster may have any name, and needs all three nodes online', async ()
   expect(await after()).toBe('pve2 has not joined the cluster.')
   formCluster(sim.cluster.nodes, 'office')
   expect(await after()).toBe('passed')
-  expect(await after(cut('pve2'))).toContain('Missing: pve2')
+  expect(await after(cut('pve2'))).toContain('Not online: pve2')
 })
 
 test('any one node may be missing, by power, network or shutdown', async () => {
@@ -141,6 +103,12 @@ test('any one node may be missing, by power, network or shutdown', async () => {
     'All three nodes are online',
   )
   expect(await after(call('POST', '/nodes/pve3/status', { command: 'shutdown' }), wait(30))).toBe('passed')
+})
+
+test('db1 proves nothing about quorum if it was started before the cut', async () => {
+  const { after } = await open('quorum')
+  expect(await after(startVm(db1, 'pve1'), cut('pve3'))).toMatch(/^db1 was started before the node was offline/)
+  expect(await after(call('POST', '/nodes/pve1/qemu/101/status/stop'), startVm(db1, 'pve1'))).toBe('passed')
 })
 
 test('the disk array is as good as the NAS, but a folder that is only marked as shared is not', async () => {
@@ -156,7 +124,7 @@ test('the disk array is as good as the NAS, but a folder that is only marked as 
         content: 'iso',
       }),
     ),
-  ).toContain('must accept VM disks')
+  ).toContain('must accept images')
   expect(await after(call('PUT', '/storage/nas', { content: 'images', nodes: 'pve1,pve2' }))).toContain(
     'on all three nodes',
   )
@@ -171,11 +139,19 @@ test('the disk array is as good as the NAS, but a folder that is only marked as 
 test('any VM counts that is large enough, whatever earlier tries are left', async () => {
   const { after } = await open('vm-from-iso')
   expect(await after()).toContain('no VM yet')
-  expect(await after(createVm(web1, 'pve1', { scsi0: 'local-lvm:4' }))).toMatch(/local-lvm.*2 cores.*no ISO/s)
+  expect(await after(createVm(web1, 'pve1', { scsi0: 'local-lvm:4' }))).toMatch(/cores: 1 of 2.*memory: 1 GiB of 4 GiB.*local-lvm.*no ISO/s)
   expect(
     await after(createVm(db1, 'pve3', { sockets: 2, memory: 8192, ide2: 'NASAccess:iso/Win11.iso,media=cdrom' })),
   ).toMatch(/^db1 is not running/)
   expect(await after(startVm(db1, 'pve3'))).toBe('passed')
+})
+
+test('memory that a running VM gets only at its next start does not count', async () => {
+  const { after } = await open('vm-from-iso')
+  const small = createVm(web1, 'pve1', { cores: 2, memory: 2048, ide2: 'NASAccess:iso/debian-12.iso,media=cdrom' })
+  const enlarge = call('PUT', `${vm100}/config`, { memory: 4096 })
+  expect(await after(small, startVm(web1, 'pve1'), enlarge)).toMatch(/^web1 still runs with its old settings/)
+  expect(await after(call('POST', `${vm100}/status/reboot`))).toBe('passed')
 })
 
 test('a full clone counts, but neither a new VM nor its clone', async () => {
@@ -214,25 +190,19 @@ test('the HA group may have any name and order, and the drive may hold a shared 
   expect(await after(call('PUT', '/cluster/ha/resources/vm:100', { state: 'ignored' }))).toContain('not asked to keep')
 })
 
-test('only drills count that moved web1, and a network cut is a crash too', async () => {
-  const { after, reports } = await open('shutdown-and-crash')
-  const moved = [{ sid: 'vm:100', from: 'pve1', to: 'pve2' }]
-  const report = (kind: string, guests: object[]) => reports.push({ kind, guests } as DrillReport)
-  report('shutdown', [])
-  expect(await after()).toMatch(/kind:shutdown.*kind:power/s)
-  report('shutdown', moved)
-  expect(await after()).toMatch(/^web1 has not yet been recovered/)
-  report('power', [{ sid: 'vm:100', from: 'pve1' }])
-  expect(await after()).toMatch(/^web1 has not yet been recovered/)
-  report('network', moved)
-  expect(await after()).toBe('passed')
+test('only failures count that moved web1, and a network cut is a crash too', async () => {
+  const { after } = await open('shutdown-and-crash')
+  const shutDown = (node: string) => [call('POST', `/nodes/${node}/status`, { command: 'shutdown' }), wait(300)]
+  expect(await after(...shutDown('pve3'), restore('pve3'), wait(100))).toMatch(/after a shutdown.*from a crash/s)
+  expect(await after(...shutDown('pve1'), restore('pve1'), wait(300))).toMatch(/^web1 has not yet been recovered/)
+  expect(await after({ kind: 'cut-network', node: 'pve1' }, wait(300))).toBe('passed')
 })
 
-test('the nodes may return in any order, and both VMs must run', async () => {
+test('the nodes may return in any order, and the check does not name the VM that is down', async () => {
   const { after } = await open('two-nodes-lost')
-  expect(await after()).toContain('Missing: pve2, pve3')
-  expect(await after(restore('pve3'), wait(300))).toContain('Missing: pve2.')
-  expect(await after(restore('pve2'), wait(200))).toMatch(/^db1 is not running/)
+  expect(await after()).toContain('Not online: pve2, pve3')
+  expect(await after(restore('pve3'), wait(300))).toContain('Not online: pve2.')
+  expect(await after(restore('pve2'), wait(200))).toBe('A VM is still down. The list of VMs shows which.')
   expect(await after(startVm(db1, 'pve3'))).toBe('passed')
 })
 

@@ -67,7 +67,7 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
   // For a program an offer is a refusal, but a person is asked a question.
   const isOffer = message.error?.code === offerCode
   const state = words.states[isOffer ? 'info' : message.state]
-  return html`<article class="card state-${isOffer ? 'offer' : message.state}" data-id=${listed.id} data-revision=${listed.revision}>
+  return html`<article class="card state-${isOffer ? 'offer' : message.state}" data-id=${listed.id} data-revision=${listed.revision} data-lesson=${message.lesson}>
     <header class="card-head">
       <${Icon} name=${isOffer ? 'unknown' : message.state} />
       <h2>${message.title}</h2>

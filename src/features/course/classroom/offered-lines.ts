@@ -1,3 +1,5 @@
+/** Finds out which commands a student has taken from a card instead of knowing them. */
+import type { Card } from '../../../core/cards/outbox.ts'
 import type { Catalogue } from '../../../core/catalogue.ts'
 import { Refused } from '../../../core/errors.ts'
 import { type Message, offerCode } from '../../../core/message.ts'
@@ -6,44 +8,51 @@ import { assignArguments } from '../../../core/parsing/parse.ts'
 
 const commandInText = /`\/pve ([^`\n]+)`/g
 
-/** The commands that cards have given to a student: those in their texts, and those of the buttons that were pressed. */
+/** The commands that cards have given to a student: those of the buttons that were pressed, and those in their texts. */
 export class OfferedLines {
   readonly #catalogue: Catalogue
   readonly #offered = new Set<string>()
+  /** The answers to lines that the student thought of. What these suggest, the student has found. */
+  readonly #earnedCards = new Set<string>()
 
   constructor(catalogue: Catalogue) {
     this.#catalogue = catalogue
   }
 
-  addTexts(message: Message): void {
-    if (repeatsTheStudent(message)) return
+  addTypedLine(line: string, answerCard: string): void {
+    const isAboutCourse = tryReadLine(line, this.#catalogue)?.entry.path.startsWith('learn ')
+    if (!isAboutCourse && !this.has(line)) this.#earnedCards.add(answerCard)
+  }
+
+  addTexts({ key, thread = key, message }: Card): void {
+    if (this.#earnedCards.has(key) || this.#earnedCards.has(thread) || repeatsTheStudent(message)) return
 
     const { text = '', fields = [], table, error } = message
     const texts = [text, ...fields.map(({ value }) => value), ...(table?.rows.flat() ?? []), error?.hint ?? '']
     const lines = [...texts.join('\n').matchAll(commandInText)].map(([, line]) => line!)
-    for (const line of [...lines, ...(error?.commands ?? [])]) this.#offered.add(this.normalize(line))
+    for (const line of [...lines, ...(error?.commands ?? [])]) this.#offered.add(normalizeLine(line, this.#catalogue))
   }
 
   /** A button that is only shown gives nothing away, because most cards of a guest have one for each of its verbs. */
   addPressedButton(message: Message, line: string): void {
-    if (!repeatsTheStudent(message)) this.#offered.add(this.normalize(line))
+    if (!repeatsTheStudent(message)) this.#offered.add(normalizeLine(line, this.#catalogue))
   }
 
-  has = (line: string): boolean => this.#offered.has(this.normalize(line))
+  has = (line: string): boolean => this.#offered.has(normalizeLine(line, this.#catalogue))
+}
 
-  /** Gives the same text for a line in either language, and with its arguments in any order. */
-  normalize(line: string): string {
-    const read = tryReadLine(line, this.#catalogue)
-    if (!read) return line
+/** Gives the same text for a line in either language, and with its arguments in any order. */
+export function normalizeLine(line: string, catalogue: Catalogue): string {
+  const read = tryReadLine(line, catalogue)
+  if (!read) return line
 
-    try {
-      const { values } = assignArguments(read.rest, read.entry.command)
-      const pairs = Object.entries(values).map(([name, value]) => `${name}:${value}`)
-      return [read.entry.path, ...pairs.sort()].join(' ').toLowerCase()
-    } catch (error) {
-      if (error instanceof Refused) return line
-      throw error
-    }
+  try {
+    const { values } = assignArguments(read.rest, read.entry.command)
+    const pairs = Object.entries(values).map(([name, value]) => `${name}:${value}`)
+    return [read.entry.path, ...pairs.sort()].join(' ').toLowerCase()
+  } catch (error) {
+    if (error instanceof Refused) return line
+    throw error
   }
 }
 

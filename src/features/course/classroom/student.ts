@@ -1,9 +1,9 @@
 /** What the `learn` commands use. docs/develop/architecture.md shows how a student's lab is kept apart from everything else. */
 import type { Explanation } from '../../../core/command.ts'
-import type { Language } from '../../../core/language.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import type { ExamAttempt } from '../exam/attempt.ts'
 import type { Lesson } from '../lesson.ts'
+import type { TextNode } from '../lessons/markdown.ts'
 import type { Weights } from '../platforms.ts'
 import type { HardwareChange, StartingState } from './starting-state.ts'
 
@@ -106,15 +106,9 @@ export interface LessonView {
   title: string
   explanation: string
   task: string
+  /** The texts with their Markdown. Where one is absent, the plain text is all there is. */
+  formatted?: { explanation?: TextNode[]; task?: TextNode[] }
   isPassed: boolean
   /** Each sends its line to the chat. */
   buttons: { label: string; line: string }[]
-}
-
-/** What the page and the teacher's reports know of the lessons. */
-export interface Course {
-  /** In the order of the course. */
-  lessons: readonly { id: string; title: Record<Language, string>; isOptional?: boolean }[]
-  /** Undefined while no lesson is open. */
-  view(progress: Progress, language: Language): LessonView | undefined
 }

@@ -4,8 +4,8 @@ import { Bar } from '../bar.ts'
 import { html } from '../html.ts'
 import { Icon } from '../icons.ts'
 import { usePage } from '../page-context.ts'
-import { RichText } from '../rich-text.ts'
 import type { CourseState } from '../wire.ts'
+import { FormattedText } from './formatted-text.ts'
 import { courseWords } from './texts.ts'
 
 interface LessonProps {
@@ -32,18 +32,20 @@ export function LessonPanel({ course, personalPin, send }: LessonProps): VNode {
   }
   const { lesson, passedCount, lessonCount } = course
   const passed = words.passedOf(passedCount, lessonCount)
+  const isExam = lesson.number === 0
+  const place = isExam ? words.exam : `${words.lesson} ${lesson.number}`
   return html`<header>
-      <p class="none"><span>${words.lesson} ${lesson.number}</span><span>${passed}</span></p>
+      <p class="none"><span>${place}</span><span>${passed}</span></p>
       <${Bar} label=${passed} percent=${(100 * passedCount) / lessonCount} />
     </header>
     <h2>${lesson.title}</h2>
     <div class="lesson-task">
       <h3>${words.task}${lesson.isPassed && html`<span class="passed"><${Icon} name="ok" />${words.passed}</span>`}</h3>
-      <${RichText} text=${lesson.task} />
+      <${FormattedText} text=${lesson.task} nodes=${lesson.formatted?.task} />
     </div>
     <div class="actions">${lesson.buttons.map(
       ({ label, line }) => html`<button type="button" class="button" onClick=${() => send(line)}>${label}</button>`,
     )}</div>
-    <${RichText} text=${lesson.explanation} />
+    <${FormattedText} text=${lesson.explanation} nodes=${lesson.formatted?.explanation} />
     <footer><button type="button" class="button small" onClick=${() => send('learn reset')}>${words.reset}</button>${pin}</footer>`
 }

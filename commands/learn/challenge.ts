@@ -1,0 +1,35 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { maxLessons } from '../../src/features/course/lesson.ts'
+import { planChallenge } from '../../src/features/course/parts/challenge.ts'
+import { requireLesson, requireStudent } from '../../src/features/course/progress.ts'
+
+export default defineCommand({
+  aliases: { es: ['reto', 'desafío'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({ lesson: arg.integer({ min: 1, max: maxLessons }).optional() }),
+  positionals: ['lesson'],
+  text: {
+    en: {
+      summary: 'Open the graded challenge of a lesson that you have passed',
+      args: { lesson: 'Number. The challenge replaces your simulated cluster. Default: the open lesson' },
+    },
+    es: {
+      summary: 'Abrir el reto con nota de una lección que ya aprobaste',
+      args: { lesson: 'Número. El reto reemplaza tu clúster simulado. Por defecto: la lección abierta' },
+    },
+  },
+  phrases: {
+    en: ['(|start the) challenge', 'challenge {number}'],
+    es: ['(|empezar el) reto', 'reto {number}'],
+    isChange: true,
+  },
+  examples: [
+    { say: 'learn challenge', refuses: 'course-off' },
+    { say: 'learn challenge 3', refuses: 'course-off' },
+  ],
+  plan: (context) => planChallenge(requireLesson(requireStudent(context.services), context.args.lesson), context),
+})

@@ -1,0 +1,84 @@
+/** Judges what HA does for a guest. */
+import { type HaSite, readHa, sidOf } from '../../../cluster/guests/ha-state.ts'
+import { type Group, listGroups } from '../../../cluster/ha/groups.ts'
+import { findStartBlockers } from '../../../cluster/ha/prediction/start-blockers.ts'
+import { readStartFacts } from '../../../cluster/ha/prediction/start-facts.ts'
+import type { Guest } from '../../../proxmox/port.ts'
+import type { LessonFacts } from '../lesson.ts'
+import { nodeNames } from '../starting-steps.ts'
+import { type Finding, missing } from './finding.ts'
+import { any, type CheckOf } from './schema.ts'
+import { listStoragesMeantBy } from './storage.ts'
+
+type GuestCheck = CheckOf<'guest'>
+
+export async function checkHa(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<Finding[]> {
+  const { ha, prefers, startsAnywhere } = check
+  if (ha === undefined && prefers === undefined && !startsAnywhere) return []
+
+  const site = await readHa(facts.proxmox, facts.signal)
+  const group = listGroups(site, []).find(({ sids }) => sids.includes(sidOf(guest)))
+
+  const findings: Finding[] = []
+  if (startsAnywhere) findings.push(...(await checkDevices(guest, facts)), ...checkRestriction(guest, group))
+  if (ha !== undefined || prefers !== undefined) findings.push(...checkManaged(check, guest, site))
+  if (prefers !== undefined) findings.push(...checkPriorities(prefers, guest, group))
+  return findings
+}
+
+async function checkDevices(guest: Guest, facts: LessonFacts): Promise<Finding[]> {
+  const { proxmox, signal } = facts
+  const { name } = guest
+  const config = await proxmox.guestConfig(guest, { signal })
+  const blockers = findStartBlockers(guest, config, await readStartFacts(proxmox, [config], signal), nodeNames)
+
+  return blockers.map(({ values }) => {
+    const key = String(values.key)
+    if (config[key]?.includes('media=cdrom')) return missing('blocked', { ...values, name }, `vm cdrom ${name} eject`)
+
+    const targets = listStoragesMeantBy('shared', facts).slice(0, 1)
+    return missing('blocked', { ...values, name }, ...targets.map((target) => `vm disk move ${name} ${key} ${target}`))
+  })
+}
+
+function checkRestriction({ name }: Guest, group: Group | undefined): Finding[] {
+  if (!group?.strict) return []
+
+  const excluded = nodeNames.filter((node) => !group.nodes.some((member) => member.node === node))
+  if (excluded.length === 0) return []
+  const values = { name, group: group.name, nodes: excluded.join(', ') }
+  return [missing('strict', values, `ha group set ${group.name} restricted:false`)]
+}
+
+function checkManaged({ ha = true }: GuestCheck, guest: Guest, { managed }: HaSite): Finding[] {
+  const { name } = guest
+  const resource = managed.find(({ sid }) => sid === sidOf(guest))
+
+  if (!ha) return resource ? [missing('stillManaged', { name }, `ha remove ${name}`)] : []
+  if (!resource) return [missing('notManaged', { name }, `ha add ${name}`)]
+  return resource.state === 'started' ? [] : [missing('notStarted', { name }, `ha set ${name} state:started`)]
+}
+
+/** @param prefers the nodes from the first choice to the last */
+function checkPriorities(
+  prefers: NonNullable<GuestCheck['prefers']>,
+  { name }: Guest,
+  group: Group | undefined,
+): Finding[] {
+  const order = prefers === any ? nodeNames : prefers
+  const nodes = order.map((node, index) => `${node}:${order.length - index}`).join(',')
+  if (!group) return [missing('noGroup', { name }, `ha prefer ${name} ${nodes.replaceAll(',', ' ')} guests:${name}`)]
+
+  const ranked = group.nodes.toSorted((a, b) => b.priority - a.priority)
+  const repair = `ha group set ${group.name} nodes:${nodes}`
+  if (prefers === any) {
+    const priorityCount = new Set(ranked.map(({ priority }) => priority)).size
+    return priorityCount === nodeNames.length ? [] : [missing('noOrder', { group: group.name }, repair)]
+  }
+
+  const isInOrder = order.every((node, index) => {
+    const member = ranked[index]
+    return member?.node === node && member.priority !== ranked[index + 1]?.priority
+  })
+  return isInOrder ? [] : [missing('otherOrder', { group: group.name }, repair)]
+}

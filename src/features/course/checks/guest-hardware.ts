@@ -1,0 +1,117 @@
+/** Judges the processor, memory, drives, network and snapshots of a guest. */
+import { type ParsedConfig, parseConfig } from '../../../cluster/guests/config/parse.ts'
+import { formatSize, parseSize } from '../../../core/args.ts'
+import type { Guest, GuestConfig } from '../../../proxmox/port.ts'
+import type { LessonFacts } from '../lesson.ts'
+import { type Finding, missing } from './finding.ts'
+import { any, type CheckOf } from './schema.ts'
+import { listStoragesMeantBy } from './storage.ts'
+
+type GuestCheck = CheckOf<'guest'>
+
+export async function checkHardware(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<Finding[]> {
+  const { proxmox, signal } = facts
+  const [config, pending] = await Promise.all([
+    proxmox.guestConfig(guest, { signal }),
+    proxmox.pendingChanges(guest, { signal }),
+  ])
+
+  const findings = [...judge(check, guest, parseConfig(config), facts), ...(await checkSnapshot(check, guest, facts))]
+  if (findings.length > 0) return findings
+
+  // The configuration already shows the changes that a running guest gets only at its next start.
+  const inEffect: Record<string, string | undefined> = { ...config }
+  for (const { key, now } of pending) inEffect[key] = now
+  const presentKeys = Object.entries(inEffect).filter(([, value]) => value !== undefined)
+
+  const isInEffect =
+    judge(check, guest, parseConfig(Object.fromEntries(presentKeys) as GuestConfig), facts).length === 0
+  return isInEffect ? [] : [missing('pending', { name: guest.name }, `vm reboot ${guest.name}`)]
+}
+
+function judge(check: GuestCheck, { name }: Guest, config: ParsedConfig, facts: LessonFacts): Finding[] {
+  return [
+    ...checkSize(check, name, config),
+    ...checkDisks(check, name, config, facts),
+    ...checkIso(check, name, config),
+    ...checkBridge(check, name, config),
+  ]
+}
+
+function checkSize({ cores, memory }: GuestCheck, name: string, config: ParsedConfig): Finding[] {
+  const findings: Finding[] = []
+
+  const coreCount = config.cores === 'all' ? Number.POSITIVE_INFINITY : config.cores * config.sockets
+  if (cores !== undefined && coreCount < cores) {
+    findings.push(missing('fewCores', { name, has: coreCount, needs: cores }, `vm set ${name} cores:${cores}`))
+  }
+
+  const memoryBytes = config.memoryMiB * 1024 ** 2
+  const neededBytes = memory === undefined ? 0 : parseSize(memory, 'M')!
+  if (memoryBytes < neededBytes) {
+    const sizes = { has: formatSize(memoryBytes), needs: formatSize(neededBytes) }
+    findings.push(missing('littleMemory', { name, ...sizes }, `vm set ${name} memory:${memory}`))
+  }
+  return findings
+}
+
+function checkDisks(
+  check: GuestCheck,
+  name: string,
+  { disks, systemDisk }: ParsedConfig,
+  facts: LessonFacts,
+): Finding[] {
+  if (check.storage === undefined && check.disk === undefined) return []
+  if (!systemDisk) return [missing('noDisk', { name }, 'learn reset')]
+
+  const findings: Finding[] = []
+  if (check.storage !== undefined) {
+    const allowed = listStoragesMeantBy(check.storage, facts)
+    for (const { key, storage } of disks.filter((disk) => !allowed.includes(disk.storage))) {
+      const commands = allowed.slice(0, 1).map((target) => `vm disk move ${name} ${key} ${target}`)
+      findings.push(missing('misplacedDisk', { name, disk: key, storage }, ...commands))
+    }
+  }
+
+  const diskBytes = systemDisk.bytes ?? 0
+  const neededBytes = check.disk === undefined ? 0 : parseSize(check.disk, 'G')!
+  if (diskBytes < neededBytes) {
+    const sizes = { has: formatSize(diskBytes), needs: formatSize(neededBytes) }
+    findings.push(missing('smallDisk', { name, ...sizes }, `vm disk resize ${name} ${systemDisk.key} ${check.disk}`))
+  }
+  return findings
+}
+
+function checkIso({ iso }: GuestCheck, name: string, { cdroms }: ParsedConfig): Finding[] {
+  if (iso === undefined) return []
+
+  const inserted = cdroms.filter(({ storage }) => storage !== undefined).map(({ disc }) => disc)
+  if (iso === 'none') return inserted.length === 0 ? [] : [missing('hasIso', { name }, `vm cdrom ${name} eject`)]
+  if (iso === any) return inserted.length > 0 ? [] : [missing('noIso', { name }, `vm cdrom ${name} debian-12.iso`)]
+
+  const hasIso = inserted.some((volid) => volid === iso || volid.endsWith(`/${iso}`))
+  return hasIso ? [] : [missing('otherIso', { name, iso }, `vm cdrom ${name} ${iso}`)]
+}
+
+function checkBridge({ bridge }: GuestCheck, name: string, { nics }: ParsedConfig): Finding[] {
+  if (bridge === undefined || nics.some((nic) => nic.bridge === bridge)) return []
+
+  const command = nics[0] ? `vm nic set ${name} ${nics[0].key} bridge:${bridge}` : `vm nic add ${name} ${bridge}`
+  return [missing('otherBridge', { name, bridge }, command)]
+}
+
+async function checkSnapshot(
+  { snapshot }: GuestCheck,
+  guest: Guest,
+  { proxmox, signal }: LessonFacts,
+): Promise<Finding[]> {
+  if (snapshot === undefined) return []
+
+  const { name } = guest
+  const snapshots = await proxmox.snapshots(guest, { signal })
+  if (snapshot === any)
+    return snapshots.length > 0 ? [] : [missing('noSnapshot', { name }, `vm snapshot ${name} before`)]
+
+  const exists = snapshots.some((taken) => taken.name === snapshot)
+  return exists ? [] : [missing('noNamedSnapshot', { name, snapshot }, `vm snapshot ${name} ${snapshot}`)]
+}

@@ -1,0 +1,126 @@
+/** Finds the guest that a check means, and judges its power state and its node. */
+import { parseConfig } from '../../../cluster/guests/config/parse.ts'
+import { requestEach } from '../../../core/parallel.ts'
+import type { Guest } from '../../../proxmox/port.ts'
+import type { LessonFacts, Task } from '../lesson.ts'
+import { type Finding, missing } from './finding.ts'
+import { checkHa } from './guest-ha.ts'
+import { checkHardware } from './guest-hardware.ts'
+import { checkHistory } from './guest-history.ts'
+import { any, type CheckOf } from './schema.ts'
+
+type GuestCheck = CheckOf<'guest'>
+
+export async function checkGuest(check: GuestCheck, facts: LessonFacts, { vmidByName }: Task): Promise<Finding[]> {
+  const startingVmid = vmidByName.get(check.guest)
+  const candidates = await findCandidates(check, facts, startingVmid)
+
+  if (check.state === 'deleted') {
+    return candidates.map(({ name }) => missing('stillExists', { name }, `vm stop ${name}`, `vm delete ${name}`))
+  }
+  if (candidates.length === 0 && startingVmid !== undefined) {
+    return [missing('deleted', { name: check.guest }, 'learn reset')]
+  }
+  if (candidates.length === 0) return [describeAbsent(check, facts)]
+
+  // Of a student's several tries, the one that lacks least counts.
+  const tries = await requestEach(candidates, (guest) => judgeGuest(check, guest, facts))
+  return tries.toSorted((a, b) => a.length - b.length)[0]!
+}
+
+/** A guest is found by its name, since it may have been restored under another VMID, or else by VMID in case it was renamed. */
+async function findCandidates(
+  check: GuestCheck,
+  facts: LessonFacts,
+  startingVmid: number | undefined,
+): Promise<Guest[]> {
+  const guests = await listGuestsOfKind(check, facts)
+  if (check.guest === any) return guests
+
+  const named = guests.filter(({ name }) => name.toLowerCase() === check.guest.toLowerCase())
+  if (named.length > 0) return named
+
+  // Proxmox forgets the names of the guests of a node that has been down for five minutes.
+  const renamed = guests.filter(({ vmid }) => vmid === startingVmid)
+  return renamed.map((guest) => (guest.status === 'unknown' ? { ...guest, name: check.guest } : guest))
+}
+
+async function listGuestsOfKind({ is }: GuestCheck, facts: LessonFacts): Promise<Guest[]> {
+  if (is === 'clone') return readClones(facts)
+
+  const guests = facts.guests.filter(({ template }) => !template)
+  if (is === undefined) return guests
+  return guests.filter(({ kind }) => kind === (is === 'vm' ? 'qemu' : 'lxc'))
+}
+
+/** A full clone does not name its source, but it inherits the creation time in the configuration of the template. */
+async function readClones({ guests, onlineNodes, proxmox, signal }: LessonFacts): Promise<Guest[]> {
+  const vms = guests.filter(({ kind, node }) => kind === 'qemu' && onlineNodes.includes(node))
+  const dated = await requestEach(vms, async (vm) => {
+    const { createdAtSeconds } = parseConfig(await proxmox.guestConfig(vm, { signal }))
+    return { vm, createdAtSeconds }
+  })
+
+  const templateTimes = dated.filter(({ vm }) => vm.template).flatMap(({ createdAtSeconds }) => createdAtSeconds ?? [])
+  return dated
+    .filter(({ vm, createdAtSeconds }) => !vm.template && templateTimes.some((time) => time === createdAtSeconds))
+    .map(({ vm }) => vm)
+}
+
+function describeAbsent(check: GuestCheck, { guests }: LessonFacts): Finding {
+  const isNamed = check.guest !== any
+
+  if (check.is === 'clone') {
+    const template = guests.find((guest) => guest.template)
+    if (!template) return missing('noTemplate', {}, 'learn reset')
+
+    const name = isNamed ? check.guest : 'web2'
+    return missing(
+      isNamed ? 'noNamedClone' : 'noClone',
+      { name },
+      `vm clone ${template.name} ${name}`,
+      `vm start ${name}`,
+    )
+  }
+
+  if (check.is === 'container') {
+    const name = isNamed ? check.guest : 'proxy1'
+    return missing(isNamed ? 'noNamedContainer' : 'noContainer', { name }, `ct create ${name}${listOptions(check)}`)
+  }
+
+  const name = isNamed ? check.guest : 'shop'
+  const iso = check.iso === undefined || [any, 'none'].includes(check.iso) ? 'debian-12.iso' : check.iso
+  const create = `vm create ${name} iso:${iso}${listOptions(check)}`
+  return missing(isNamed ? 'noNamedVm' : 'noVm', { name }, create, `vm start ${name}`)
+}
+
+function listOptions({ node, cores, memory, disk }: GuestCheck): string {
+  const options = Object.entries({ node: node?.[0], cores, memory, disk }).filter(([, value]) => value !== undefined)
+  return options.map(([name, value]) => ` ${name}:${value}`).join('')
+}
+
+/** The findings are in the order in which their commands can be run. */
+async function judgeGuest(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<Finding[]> {
+  const { name, node } = guest
+  if (!facts.onlineNodes.includes(node)) {
+    const waitsForHa = guest.haState !== undefined && guest.haState !== 'stopped'
+    if (waitsForHa) return [missing('waitsForHa', { name, vmid: guest.vmid })]
+    return [missing('onOfflineNode', { name, node }, `learn restore ${node}`)]
+  }
+
+  const findings = [...(await checkHardware(check, guest, facts)), ...(await checkHa(check, guest, facts))]
+  if (check.node && !check.node.includes(node)) {
+    findings.push(missing('misplaced', { name, node }, `vm migrate ${name} ${check.node[0]}`))
+  }
+  return [...findings, ...checkState(check, guest), ...checkHistory(check, guest, facts)]
+}
+
+function checkState({ state }: GuestCheck, { name, vmid, status, haState }: Guest): Finding[] {
+  if (state === undefined || state === status) return []
+  if (state === 'stopped') return [missing('notStopped', { name }, `vm shutdown ${name}`)]
+
+  const isHalted = status === 'paused' || status === 'io-error'
+  if (isHalted) return [missing('paused', { name }, `vm resume ${name}`)]
+  if (haState && haState !== 'stopped') return [missing('waitsForHa', { name, vmid })]
+  return [missing('stopped', { name }, `vm start ${name}`)]
+}

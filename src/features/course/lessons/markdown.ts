@@ -1,0 +1,99 @@
+/** The Markdown of a lesson, for the page and for chats. HTML in it is no markup: it is shown as it was written. */
+import { Lexer, type MarkedToken, type Token, type Tokens } from 'marked'
+
+type Tag = 'p' | 'h4' | 'blockquote' | 'ul' | 'ol' | 'li' | 'strong' | 'em' | 'del' | 'code' | 'pre'
+
+/** A text, or an element of the page. A link is always `http:` or `https:`. */
+export type TextNode = string | { tag: Tag; children: TextNode[] } | { tag: 'a'; href: string; children: TextNode[] }
+
+/** An open page asks for its lesson every second. */
+const nodesByMarkdown = new Map<string, TextNode[]>()
+const maxKeptTexts = 2000
+
+export function parseMarkdown(markdown: string): TextNode[] {
+  if (nodesByMarkdown.size > maxKeptTexts) nodesByMarkdown.clear()
+
+  const nodes = nodesByMarkdown.get(markdown) ?? convertAll(Lexer.lex(markdown))
+  nodesByMarkdown.set(markdown, nodes)
+  return nodes
+}
+
+const convertAll = (tokens: readonly Token[]): TextNode[] => tokens.flatMap((token) => convert(token as MarkedToken))
+
+const tags = {
+  paragraph: 'p',
+  heading: 'h4',
+  blockquote: 'blockquote',
+  strong: 'strong',
+  em: 'em',
+  del: 'del',
+} as const
+
+function convert(token: MarkedToken): TextNode[] {
+  switch (token.type) {
+    case 'paragraph':
+    case 'heading':
+    case 'blockquote':
+    case 'strong':
+    case 'em':
+    case 'del':
+      return [{ tag: tags[token.type], children: convertAll(token.tokens) }]
+    case 'list':
+      return [{ tag: token.ordered ? 'ol' : 'ul', children: token.items.map(convertItem) }]
+    case 'codespan':
+      return [{ tag: 'code', children: [token.text] }]
+    case 'code':
+      return [{ tag: 'pre', children: [token.text] }]
+    case 'table':
+      return [{ tag: 'pre', children: [token.raw.trim()] }]
+    case 'link':
+      return convertLink(token)
+    case 'text':
+      // A line that is only wrapped in the file goes on.
+      return token.tokens ? convertAll(token.tokens) : [token.raw.replaceAll('\n', ' ')]
+    case 'escape':
+    case 'image':
+      return [token.text]
+    case 'br':
+      return ['\n']
+    case 'html':
+      return token.block ? [{ tag: 'p', children: [token.raw.trim()] }] : [token.raw]
+    default:
+      return []
+  }
+}
+
+const convertItem = ({ tokens }: Tokens.ListItem): TextNode => ({ tag: 'li', children: convertAll(tokens) })
+
+function convertLink({ href, tokens, raw }: Tokens.Link): TextNode[] {
+  return /^https?:\/\//i.test(href) ? [{ tag: 'a', href, children: convertAll(tokens) }] : [raw]
+}
+
+/** The text of a card, which has no markup but code. */
+export const toCardText = (markdown: string): string => flattenAll(parseMarkdown(markdown)).trim()
+
+const flattenAll = (nodes: readonly TextNode[]): string => nodes.map(flatten).join('')
+
+function flatten(node: TextNode): string {
+  if (typeof node === 'string') return node
+  if (node.tag === 'ul' || node.tag === 'ol') return `\n${flattenList(node.tag, node.children)}\n`
+
+  const text = flattenAll(node.children)
+  switch (node.tag) {
+    case 'p':
+    case 'h4':
+      return `\n${text}\n`
+    case 'pre':
+      return `\n\`\`\`\n${text}\n\`\`\`\n`
+    case 'code':
+      return `\`${text}\``
+    case 'a':
+      return text === node.href ? text : `${text} (${node.href})`
+    default:
+      return text
+  }
+}
+
+function flattenList(tag: 'ul' | 'ol', items: readonly TextNode[]): string {
+  return items.map((item, index) => `${tag === 'ol' ? `${index + 1}.` : '•'} ${flatten(item).trim()}`).join('\n')
+}

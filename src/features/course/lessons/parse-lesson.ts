@@ -1,0 +1,167 @@
+/** Reads the text of a lesson file. A fault names its line, in both languages. */
+import type { z } from 'zod'
+import { type Path, pathText } from '../../../config/faults.ts'
+import type { Source } from '../../../config/source.ts'
+import { readYaml, translateIssue } from '../../blueprints/blueprint.ts'
+import { describeFault } from '../../blueprints/describe.ts'
+import type { BlueprintFault } from '../../blueprints/schema.ts'
+import { blueprintEn, blueprintEs } from '../../blueprints/texts.ts'
+import type { Lesson, ProxmoxWay, Task, Text } from '../lesson.ts'
+import { shuffle } from '../seeded.ts'
+import { type Drawn, drawSchema, drawValues, fillPlaces, type Lot, listCoveringDraws, listPlaces } from './draw.ts'
+import { type ChallengeFile, challengeSchema, type LessonFile, lessonSchema } from './schema.ts'
+import type { Start } from './start-schema.ts'
+import { toStartingState } from './start-steps.ts'
+import { describeLessonFault } from './values.ts'
+
+export interface LessonFault {
+  line: number
+  /** Such as `checks[0].state`. It is empty for a fault of the whole file. */
+  path: string
+  says: Text
+}
+
+/** A starting state, to be tried on a simulated cluster before students get it. */
+export interface StartTrial {
+  start: Start
+  /** @param path below `start` */
+  describeRefusal(path: Path, reason: string): LessonFault
+}
+
+export type ParsedLesson = { lesson: Lesson; trials: StartTrial[] } | { faults: LessonFault[] }
+
+type Identity = Pick<Lesson, 'id' | 'isBuiltIn'>
+
+/** People put curly quotes into prose on purpose. */
+const proseKey = /(?:^|\.)(?:title|explanation|goal|steps|hints|text|feedback|says|clicks)\b/
+
+export function parseLesson(text: string, identity: Identity): ParsedLesson {
+  const { source, faults: yamlFaults } = readYaml(text)
+  const syntaxFaults = yamlFaults.filter(({ code, path }) => !(code === 'curly-quotes' && proseKey.test(path)))
+  if (!source || syntaxFaults.length > 0) return { faults: syntaxFaults.map(toLessonFault) }
+
+  const reader = new FileReader(source)
+  const file = reader.parse(lessonSchema, source.data, [])
+  const { challenge, ...guided } = source.data as Record<string, unknown>
+  reader.refusePlaces(guided, [], [])
+
+  // Tests try every draw of the built-in lessons, so a start of Quorum need not.
+  const lots = challenge === undefined ? [] : reader.readLots(challenge)
+  const draws = challenge === undefined || identity.isBuiltIn || !lots ? [] : listCoveringDraws(lots)
+  const challenges = draws.map((drawn) => reader.parse(challengeSchema, fillPlaces(challenge, drawn), ['challenge']))
+
+  const faults = reader.listFaults()
+  if (!file || !lots || faults.length > 0) return { faults }
+
+  const trials = [reader.planTrial(file.start, ['start'])]
+  const challengeStart = challenges[0]?.start
+  if (challengeStart) trials.push(reader.planTrial(challengeStart, ['challenge', 'start']))
+  return { lesson: toLesson(file, lots, identity), trials }
+}
+
+/** Collects the faults of one file. */
+class FileReader {
+  readonly #source: Source
+  readonly #faults: LessonFault[] = []
+
+  constructor(source: Source) {
+    this.#source = source
+  }
+
+  /** There is no result if the data has faults. @param path where the data is in the file */
+  parse<T>(schema: z.ZodType<T>, data: unknown, path: Path): T | undefined {
+    const parsed = schema.safeParse(data, { reportInput: true })
+    if (parsed.success) return parsed.data
+
+    for (const issue of parsed.error.issues) {
+      const faults = translateIssue({ ...issue, path: [...path, ...issue.path] }, this.#source)
+      this.#faults.push(...faults.map(toLessonFault))
+    }
+    return undefined
+  }
+
+  /** There is no result if `draw` has faults, or lacks a name that the challenge uses. */
+  readLots(challenge: unknown): Lot[] | undefined {
+    const { draw = {} } = challenge as { draw?: unknown }
+    const lots = this.parse(drawSchema, draw, ['challenge', 'draw'])
+    if (!lots) return undefined
+
+    const faultCount = this.#faults.length
+    this.refusePlaces(challenge, ['challenge'], lots)
+    return this.#faults.length === faultCount ? lots : undefined
+  }
+
+  /** Refuses each `${name}` that the lots do not draw. */
+  refusePlaces(data: unknown, path: Path, lots: readonly Lot[]): void {
+    const drawnNames = lots.flatMap(({ names }) => names)
+    for (const place of listPlaces(data, path).filter(({ name }) => !drawnNames.includes(name))) {
+      this.#faults.push(this.#locate(place.path, describeLessonFault('not-drawn', { name: `\${${place.name}}` })))
+    }
+  }
+
+  planTrial(start: Start, startPath: Path): StartTrial {
+    const describeRefusal = (path: Path, reason: string): LessonFault =>
+      this.#locate([...startPath, ...path], describeLessonFault('start-refused', { reason }))
+    return { start, describeRefusal }
+  }
+
+  /** A fault of the challenge is found once for each draw, and is listed once. */
+  listFaults(): LessonFault[] {
+    const byPlace = new Map(this.#faults.map((fault) => [`${fault.line} ${fault.path}`, fault]))
+    return [...byPlace.values()].sort((a, b) => a.line - b.line)
+  }
+
+  #locate(path: Path, says: Text): LessonFault {
+    return { line: this.#source.at(path).line, path: pathText(path), says }
+  }
+}
+
+/** The schemas of a lesson put their own sentence into a fault. Those of a blueprint name it by its code. */
+export function toLessonFault(fault: BlueprintFault & { says?: Text }): LessonFault {
+  const says = fault.says ?? {
+    en: describeFault(fault, { blueprint: blueprintEn }),
+    es: describeFault(fault, { blueprint: blueprintEs }),
+  }
+  return { line: fault.line, path: fault.path, says }
+}
+
+function toLesson(file: LessonFile, lots: readonly Lot[], identity: Identity): Lesson {
+  const { title, explanation, picture, terms, steps, start, challenge } = file
+  const readChallenge = (drawn: Drawn): ChallengeFile => challengeSchema.parse(fillPlaces(challenge, drawn))
+
+  // An open page asks for the student's challenge every second.
+  const challengeBySeed = new Map<number, Task>()
+  function drawChallenge(seed: number): Task {
+    const task = challengeBySeed.get(seed) ?? shuffleAnswers(toTask(readChallenge(drawValues(lots, seed)), start), seed)
+    challengeBySeed.set(seed, task)
+    return task
+  }
+
+  return {
+    ...identity,
+    isOptional: file.optional,
+    title,
+    explanation,
+    picture,
+    terms,
+    inProxmox: file.proxmox.map(toProxmoxWay),
+    guided: { ...toTask(file, start), steps },
+    drawChallenge: challenge === undefined ? undefined : drawChallenge,
+  }
+}
+
+function toTask(part: Omit<ChallengeFile, 'draw'>, lessonStart: Start): Task {
+  const { start = lessonStart, goal, checks, hints, question } = part
+  const vmidByName = new Map(start.blueprint.guests.map(({ name, id }) => [name, id]))
+  return { start: toStartingState(start), vmidByName, goal, checks, hints, question }
+}
+
+function shuffleAnswers(task: Task, seed: number): Task {
+  return { ...task, question: { ...task.question, answers: shuffle(task.question.answers, seed, 'answers') } }
+}
+
+function toProxmoxWay({ title, shell, clicks }: LessonFile['proxmox'][number]): ProxmoxWay {
+  const en = { shell, clicks: clicks.map((click) => click.en) }
+  const es = { shell, clicks: clicks.map((click) => click.es) }
+  return { title, explain: { en, es } }
+}

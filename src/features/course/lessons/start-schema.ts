@@ -1,0 +1,63 @@
+/** The key `start` of a lesson file: a cluster, a blueprint that is applied to it, and faults. */
+import type { z } from 'zod'
+import { blueprintSchema, crossFaults, leaf, map, parseSeconds } from '../../blueprints/schema.ts'
+import { byFirstKey, listOf, nodeName, oneOf, refuse } from './values.ts'
+
+const maxWaitSeconds = 1800
+const maxGuests = 20
+
+const guestName = leaf('guestName')
+
+const fault = byFirstKey({
+  'power-cut': map({ 'power-cut': nodeName }),
+  'network-cut': map({ 'network-cut': nodeName }),
+  'pulled-disk': map({ 'pulled-disk': nodeName }),
+  'usb-boot': map({ 'usb-boot': nodeName }),
+  'full-storage': map({ 'full-storage': leaf('storage'), node: nodeName.default('pve1') }),
+  stopped: map({ stopped: guestName }),
+  crashed: map({ crashed: guestName }),
+  frozen: map({ frozen: guestName }),
+  'strict-rule': map({ 'strict-rule': leaf('word') }),
+  wait: map({ wait: leaf('duration') }),
+})
+
+export type Fault = z.output<typeof fault>
+
+const fields = map({
+  cluster: oneOf(['ready', 'no-shared-storage', 'separate-hosts', 'ceph']).default('ready'),
+  blueprint: blueprintSchema.prefault({}),
+  faults: listOf(fault, 20).default([]),
+})
+
+export type Start = z.output<typeof fields>
+
+/** A transform, unlike a refinement, runs only when all fields are valid. */
+export const startSchema: z.ZodType<Start> = fields.transform((start, context) => {
+  const { blueprint, faults } = start
+  for (const { path, ...params } of crossFaults(blueprint)) {
+    context.addIssue({ code: 'custom', message: params.code, path: ['blueprint', ...path], params })
+  }
+
+  const names = blueprint.guests.map(({ name }) => name)
+  if (names.length > maxGuests) return refuse(context, 'too-many', { limit: maxGuests }, ['blueprint', 'guests'])
+  for (const [index, name] of names.entries()) {
+    if (names.indexOf(name) < index) refuse(context, 'guest-exists', {}, ['blueprint', 'guests', index, 'name'])
+  }
+
+  for (const [index, entry] of faults.entries()) {
+    const path = ['faults', index, entry.kind]
+    const guest = findGuestName(entry)
+    if (guest !== undefined && !names.includes(guest)) {
+      refuse(context, 'unknown-guest', { names: names.join(', ') || '-' }, path)
+    }
+    if (entry.kind === 'wait' && parseSeconds(entry.wait) > maxWaitSeconds) refuse(context, 'wait-too-long', {}, path)
+  }
+  return start
+})
+
+/** Finds the guest that a fault is about. Faults of nodes and storages have none. */
+export function findGuestName(entry: Fault): string | undefined {
+  if (entry.kind === 'stopped') return entry.stopped
+  if (entry.kind === 'crashed') return entry.crashed
+  return entry.kind === 'frozen' ? entry.frozen : undefined
+}

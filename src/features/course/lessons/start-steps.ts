@@ -1,0 +1,131 @@
+/** Turns the `start` of a lesson file into calls to the simulated cluster. */
+import { detectContentType } from '../../../cluster/storage/download.ts'
+import { storageParams } from '../../../cluster/storage/storage-params.ts'
+import type { Path } from '../../../config/faults.ts'
+import { parseSize } from '../../../core/args.ts'
+import { type Blueprint, parseSeconds } from '../../blueprints/schema.ts'
+import type { ApiCall, StartingState, StartingStep } from '../classroom/starting-state.ts'
+import { call, createVm, startVm, waitForStatistics } from '../starting-steps.ts'
+import { type Fault, findGuestName, type Start } from './start-schema.ts'
+
+/** A step, and where below `start` the file asks for it. */
+export interface LocatedStep {
+  step: StartingStep
+  path: Path
+}
+
+const sharedStorages = ['NASAccess', 'Storage']
+
+/** In this time the manager has taken every guest, and has started it on its preferred node. */
+const waitForHa: StartingStep = { kind: 'wait', seconds: 60 }
+
+const locate = (path: Path, steps: readonly StartingStep[]): LocatedStep[] => steps.map((step) => ({ step, path }))
+
+export function toStartingState(start: Start): StartingState {
+  const scenario = start.cluster === 'separate-hosts' ? 'empty' : 'cluster'
+  return { scenario, steps: listStartingSteps(start).map(({ step }) => step) }
+}
+
+export function listStartingSteps(start: Start): LocatedStep[] {
+  const { blueprint, faults } = start
+  const steps = [
+    ...locate(['cluster'], prepareCluster(start)),
+    ...blueprint.storage.flatMap((storage, i) => locate(['blueprint', 'storage', i], addStorage(storage, start))),
+    ...blueprint.downloads.flatMap((file, i) => locate(['blueprint', 'downloads', i], [download(file)])),
+    ...blueprint.guests.flatMap((guest, i) => locate(['blueprint', 'guests', i], addGuest(guest, faults))),
+    ...addHa(blueprint.ha),
+  ]
+
+  if (blueprint.ha.guests.length > 0) steps.push({ step: waitForHa, path: [] })
+  else if (blueprint.guests.length > 0) steps.push({ step: waitForStatistics, path: [] })
+
+  return [...steps, ...faults.flatMap((fault, i) => locate(['faults', i], causeFault(fault, blueprint)))]
+}
+
+function prepareCluster({ cluster }: Start): StartingStep[] {
+  if (cluster === 'no-shared-storage') return sharedStorages.map((name) => call('DELETE', `/storage/${name}`))
+  return cluster === 'ceph' ? [{ kind: 'add-ceph' }] : []
+}
+
+/** An exported blueprint also lists the storages that the cluster begins with. */
+function addStorage(storage: Blueprint['storage'][number], { cluster }: Start): StartingStep[] {
+  const { id, type } = storage
+  if (type === 'ceph') return cluster === 'ceph' ? [] : [{ kind: 'add-ceph' }]
+
+  const hasSharedStorages = cluster === 'ready' || cluster === 'ceph'
+  const exists = ['local', 'local-lvm'].includes(id) || (hasSharedStorages && sharedStorages.includes(id))
+  if (exists) return []
+
+  const params: Record<string, string | number> = { storage: id, type }
+  for (const [name, value] of Object.entries(storageParams(type, storage))) {
+    params[name] = typeof value === 'boolean' ? Number(value) : value
+  }
+  return [call('POST', '/storage', params)]
+}
+
+function download({ to, url, name }: Blueprint['downloads'][number]): ApiCall {
+  return call('POST', `/nodes/pve1/storage/${to}/download-url`, {
+    url,
+    filename: name,
+    content: detectContentType(name)!,
+  })
+}
+
+function addGuest(guest: Blueprint['guests'][number], faults: readonly Fault[]): StartingStep[] {
+  const { id: vmid, name, node, cores, memory, disk, iso } = guest
+  const settings: Record<string, string | number> = {
+    cores,
+    memory: Math.floor(parseSize(memory, 'M')! / 1024 ** 2),
+    scsi0: `${disk.storage}:${Math.ceil(parseSize(disk.size, 'G')! / 1024 ** 3)}`,
+  }
+  if (iso !== undefined) settings.ide2 = `${iso},media=cdrom`
+
+  const create = createVm({ vmid, name }, node, settings)
+  const staysStopped = faults.some((fault) => fault.kind === 'stopped' && fault.stopped === name)
+  return staysStopped ? [create] : [create, startVm({ vmid, name }, node)]
+}
+
+function addHa({ prefer, guests }: Blueprint['ha']): LocatedStep[] {
+  const resources = guests.flatMap(({ guest, state, maxRestart, maxRelocate }, i) => {
+    const params = { sid: `vm:${guest}`, state, max_restart: maxRestart, max_relocate: maxRelocate }
+    return locate(['blueprint', 'ha', 'guests', i], [call('POST', '/cluster/ha/resources', params)])
+  })
+
+  const rules = Object.entries(prefer).flatMap(([rule, priorities]) => {
+    const sids = guests.filter((member) => member.prefer === rule).map(({ guest }) => `vm:${guest}`)
+    if (sids.length === 0) return []
+
+    const nodes = Object.entries(priorities).map(([node, priority]) => `${node}:${priority}`)
+    const params = { rule, type: 'node-affinity', resources: sids.join(','), nodes: nodes.join(',') }
+    return locate(['blueprint', 'ha', 'prefer', rule], [call('POST', '/cluster/ha/rules', params)])
+  })
+  return [...resources, ...rules]
+}
+
+function causeFault(fault: Fault, { guests }: Blueprint): StartingStep[] {
+  const findVmid = (): number => guests.find(({ name }) => name === findGuestName(fault))!.id
+
+  switch (fault.kind) {
+    case 'power-cut':
+      return [{ kind: 'cut-power', node: fault['power-cut'] }]
+    case 'network-cut':
+      return [{ kind: 'cut-network', node: fault['network-cut'] }]
+    case 'pulled-disk':
+      return [{ kind: 'cut-disk', node: fault['pulled-disk'] }]
+    case 'usb-boot':
+      return [{ kind: 'boot-from-usb', node: fault['usb-boot'] }]
+    case 'full-storage':
+      return [{ kind: 'fill-storage', node: fault.node, storage: fault['full-storage'] }]
+    case 'crashed':
+      return [{ kind: 'crash-guest', vmid: findVmid() }, waitForStatistics]
+    case 'frozen':
+      return [{ kind: 'freeze-guest', vmid: findVmid() }, waitForStatistics]
+    case 'strict-rule':
+      return [call('PUT', `/cluster/ha/rules/${fault['strict-rule']}`, { type: 'node-affinity', strict: 1 })]
+    case 'wait':
+      return [{ kind: 'wait', seconds: parseSeconds(fault.wait) }]
+    case 'stopped':
+      // Such a guest was never started.
+      return []
+  }
+}

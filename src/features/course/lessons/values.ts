@@ -1,0 +1,90 @@
+/** The kinds of value in a lesson file, beyond those of a blueprint. */
+import { z } from 'zod'
+import { fill, languages, type Values } from '../../../core/language.ts'
+import { map } from '../../blueprints/schema.ts'
+import type { Text } from '../lesson.ts'
+import { nodeNames } from '../starting-steps.ts'
+import { type LessonFaultCode, lessonFaultTexts } from './texts.ts'
+
+type Context = Pick<z.RefinementCtx, 'addIssue' | 'issues'>
+
+export function describeLessonFault(code: LessonFaultCode, values: Values = {}): Text {
+  return { en: fill(lessonFaultTexts.en[code], values), es: fill(lessonFaultTexts.es[code], values) }
+}
+
+/** Reports a fault of the value that is being parsed, or of the one at `path` below it. */
+export function refuse(context: Context, code: LessonFaultCode, values: Values = {}, path: PropertyKey[] = []): never {
+  const params = { code: 'wrong', says: describeLessonFault(code, values) }
+  context.addIssue({ code: 'custom', message: code, path, params })
+  return z.NEVER
+}
+
+/** Parses a value with a schema that was chosen by looking at it. Unlike a union, this keeps each fault at its own line. */
+export function parseWith<T>(schema: z.ZodType<T>, value: unknown, context: Context): T {
+  const parsed = schema.safeParse(value, { reportInput: true })
+  if (parsed.success) return parsed.data
+
+  context.issues.push(...(parsed.error.issues as z.core.$ZodRawIssue[]))
+  return z.NEVER
+}
+
+export const isMap = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+export function plainText(maxLength: number): z.ZodType<string> {
+  return z.unknown().transform((value, context) => {
+    if (value === undefined) return refuse(context, 'missing')
+    if (typeof value === 'object') return refuse(context, 'text')
+
+    const written = String(value).trim()
+    if (written === '') return refuse(context, 'missing')
+    return written.length > maxLength ? refuse(context, 'too-long', { limit: maxLength }) : written
+  })
+}
+
+/** A text in one language, or `{ en: …, es: … }`. */
+export function text(maxLength: number): z.ZodType<Text> {
+  const inOneLanguage = plainText(maxLength).transform((written) => ({ en: written, es: written }))
+  const byLanguage = map({ en: plainText(maxLength).optional(), es: plainText(maxLength).optional() }).transform(
+    ({ en, es }) => ({ en: en ?? es!, es: es ?? en! }),
+  )
+
+  return z.unknown().transform((value, context) => {
+    const namesLanguages = isMap(value) && languages.some((language) => language in value)
+    return parseWith<Text>(namesLanguages ? byLanguage : inOneLanguage, value, context)
+  })
+}
+
+export function oneOf<const W extends string>(words: readonly W[]): z.ZodType<W> {
+  return z.unknown().transform((value, context) => {
+    const word = words.find((candidate) => candidate.toLowerCase() === String(value).toLowerCase())
+    return word ?? refuse(context, 'one-of', { words: words.join(', ') })
+  })
+}
+
+/** A list of 1 to `maxCount` items. A single item needs no brackets. */
+export function listOf<T>(item: z.ZodType<T>, maxCount: number): z.ZodType<T[]> {
+  return z.unknown().transform((value, context) => {
+    if (value === undefined) return refuse(context, 'missing')
+    if (!Array.isArray(value)) return [parseWith(item, value, context)]
+
+    if (value.length === 0) return refuse(context, 'missing')
+    if (value.length > maxCount) return refuse(context, 'too-many', { limit: maxCount })
+    return parseWith(z.array(item), value, context)
+  })
+}
+
+export const nodeName: z.ZodType<string> = oneOf(nodeNames)
+export const nodeList: z.ZodType<string[]> = listOf(nodeName, nodeNames.length)
+
+type Variant<S> = { [K in keyof S]: S[K] extends z.ZodType<infer T> ? T & { kind: K } : never }[keyof S]
+
+/** A map whose kind is the first key of `schemas` that it has, such as `guest` in `{ guest: web1, state: running }`. */
+export function byFirstKey<S extends Record<string, z.ZodType<object>>>(schemas: S): z.ZodType<Variant<S>> {
+  const kinds = Object.keys(schemas)
+  return z.unknown().transform((value, context) => {
+    const kind = isMap(value) ? kinds.find((key) => key in value) : undefined
+    if (kind === undefined) return refuse(context, 'unknown-kind', { words: kinds.join(', ') })
+    return { ...parseWith(schemas[kind]!, value, context), kind } as Variant<S>
+  })
+}

@@ -1,0 +1,69 @@
+import type { Answer } from '../../../core/command.ts'
+import { fill, type Language } from '../../../core/language.ts'
+import { describeQuestion, learnButtons } from '../cards.ts'
+import type { ChallengeResult } from '../classroom/student.ts'
+import { countChallengeHints, gradeChallenge, points, scoreGoal } from '../grades.ts'
+import type { Lesson, Task } from '../lesson.ts'
+import { toCardText } from '../lessons/markdown.ts'
+import { courseTexts } from '../texts.ts'
+
+/** The challenge of one student in one lesson. */
+export interface Challenge {
+  lesson: Lesson
+  number: number
+  task: Task
+  result: ChallengeResult
+}
+
+/** Writes the goal as Markdown. */
+export const writeGoal = ({ task }: Challenge, language: Language): string => task.goal[language]
+
+export function challengeCard(challenge: Challenge, language: Language): Answer {
+  const { lesson, number } = challenge
+  const texts = courseTexts[language]
+  const paragraphs = [
+    toCardText(writeGoal(challenge, language)),
+    `${fill(texts.challenge.rules, points)} ${describeStanding(challenge, language)}`,
+    texts.whenDone,
+  ]
+  return {
+    title: fill(texts.challenge.title, { number, title: lesson.title[language] }),
+    state: 'info',
+    text: paragraphs.join('\n\n'),
+    actions: learnButtons(['check', 'hint'], language),
+    lesson: number,
+  }
+}
+
+/** Says how many points can still be reached, or that the grade is final. */
+export function describeStanding({ result }: Challenge, language: Language): string {
+  const texts = courseTexts[language].challenge
+  if (result.firstAnswer !== undefined) return fill(texts.isGraded, { grade: gradeChallenge(result) })
+  return fill(texts.standing, { used: countChallengeHints(result), best: scoreGoal(result) + points.question })
+}
+
+export function challengeQuestionCard({ number, task }: Challenge, language: Language): Answer {
+  const title = courseTexts[language].challenge.goalMet
+  return { title, state: 'ok', ...describeQuestion(task.question, `${number} challenge`, language) }
+}
+
+export function gradeCard({ number, result }: Challenge, paragraphs: readonly string[], language: Language): Answer {
+  const texts = courseTexts[language].challenge
+  const grade = gradeChallenge(result)!
+  const goalPoints = scoreGoal(result)
+
+  const fields = [
+    { name: texts.goalField, value: `${goalPoints}/${points.goal}` },
+    { name: texts.questionField, value: `${grade - goalPoints}/${points.question}` },
+    { name: texts.hintsField, value: String(result.hintCount) },
+  ]
+  if (result.givenLines.length > 0) fields.push({ name: texts.givenField, value: String(result.givenLines.length) })
+
+  return {
+    title: fill(texts.gradeTitle, { number, grade }),
+    state: result.firstAnswer === 'right' ? 'ok' : 'warning',
+    text: paragraphs.filter(Boolean).join('\n\n'),
+    fields,
+    actions: learnButtons(['next', 'progress'], language),
+  }
+}

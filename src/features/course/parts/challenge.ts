@@ -1,0 +1,212 @@
+/** The graded part of a lesson: a goal without steps, drawn for each student, and a question with one try. */
+import { type Answer, answer, type Plan } from '../../../core/command.ts'
+import { Refused } from '../../../core/errors.ts'
+import { fill, type Language } from '../../../core/language.ts'
+import { describeSolution, learnButtons, listCommands, notDoneCard, requireAnswer, viewButtons } from '../cards.ts'
+import { normalizeLine } from '../classroom/offered-lines.ts'
+import type { ChallengeResult, LessonView, Progress, Student } from '../classroom/student.ts'
+import { points } from '../grades.ts'
+import type { AnswerLetter, Lesson } from '../lesson.ts'
+import { parseMarkdown, toCardText } from '../lessons/markdown.ts'
+import { changeLab } from '../plans.ts'
+import {
+  findOpenLesson,
+  hasPassed,
+  isOpen,
+  lessonNumber,
+  openPart,
+  refuseDuringExam,
+  requireOpenLesson,
+  requireStudent,
+  resultOf,
+  saveResult,
+} from '../progress.ts'
+import { runCheck } from '../run-check.ts'
+import { newSeed } from '../seeded.ts'
+import { courseTexts } from '../texts.ts'
+import { describeInProxmox } from '../transfer.ts'
+import {
+  type Challenge,
+  challengeCard,
+  challengeQuestionCard,
+  describeStanding,
+  gradeCard,
+  writeGoal,
+} from './challenge-cards.ts'
+import type { CoursePart, PartContext } from './part.ts'
+
+export const challengePart: CoursePart = {
+  show: (context) => planChallenge(requireOpenLesson(requireStudent(context.services)), context),
+  check,
+  hint,
+  reset,
+  view,
+}
+
+/** Finds the challenge of a lesson, once the student has opened it. */
+export function findChallenge(
+  progress: Progress,
+  lessons: readonly Lesson[],
+  lesson: Lesson | undefined,
+): Challenge | undefined {
+  const result = lesson && resultOf(progress, lesson).challenge
+  if (!result || !lesson.drawChallenge) return undefined
+  return { lesson, number: lessonNumber(lesson, lessons), task: lesson.drawChallenge(result.seed), result }
+}
+
+function requireOpenChallenge(student: Student): Challenge {
+  const challenge = findChallenge(student.progress(), student.lessons, requireOpenLesson(student))
+  if (!challenge) throw new Refused('no-lesson')
+  return challenge
+}
+
+/** Changes the stored result, and returns the challenge with it. */
+async function save(student: Student, challenge: Challenge, change: Partial<ChallengeResult>): Promise<Challenge> {
+  const result = { ...challenge.result, ...change }
+  await saveResult(student, challenge.lesson, { challenge: result })
+  return { ...challenge, result }
+}
+
+/** Shows the challenge of a lesson, and opens it unless it is open. A student has one draw, whatever they reset. */
+export function planChallenge(lesson: Lesson, { asker: { language }, services }: PartContext): Plan {
+  const student = requireStudent(services)
+  const progress = student.progress()
+  const number = lessonNumber(lesson, student.lessons)
+
+  refuseDuringExam(progress)
+  if (!lesson.drawChallenge) throw new Refused('no-challenge', { number })
+  if (!hasPassed(progress, lesson)) throw new Refused('guided-part-first', { number })
+
+  const result = resultOf(progress, lesson).challenge ?? { seed: newSeed(), hintCount: 0, givenLines: [] }
+  const challenge = { lesson, number, task: lesson.drawChallenge(result.seed), result }
+  const card = challengeCard(challenge, language)
+
+  return changeLab(card.title, async () => {
+    await save(student, challenge, {})
+    if (!isOpen(progress, lesson, 'challenge')) await openPart(student, lesson, 'challenge', challenge.task)
+    return card
+  })
+}
+
+function check({ asker: { language }, services }: PartContext): Plan {
+  const student = requireStudent(services)
+  const challenge = requireOpenChallenge(student)
+  const { number, task, result } = challenge
+  const texts = courseTexts[language]
+
+  // A goal that was met stays met, also if HA moves a guest while the student reads the question.
+  const waitsForAnswer = result.isGoalMet && result.firstAnswer === undefined
+  if (waitsForAnswer) return answer(challengeQuestionCard(challenge, language))
+
+  return changeLab(fill(texts.checkTitle, { number }), async () => {
+    const findings = await runCheck(task, student, services)
+    if (findings.length > 0) return notDoneCard(fill(texts.challenge.notYet, { number }), findings, services, language)
+
+    if (result.firstAnswer !== undefined) return gradeCard(challenge, [texts.challenge.practiceDone], language)
+    return challengeQuestionCard(await save(student, challenge, { isGoalMet: true }), language)
+  })
+}
+
+function hint({ asker: { language }, services }: PartContext): Plan {
+  const student = requireStudent(services)
+  const challenge = requireOpenChallenge(student)
+  const { task, result } = challenge
+  const texts = courseTexts[language]
+
+  const count = task.hints.length + 1
+  const hintCount = result.isGoalMet ? count : Math.min(result.hintCount + 1, count)
+  const title = fill(texts.hintTitle, { number: hintCount, count })
+  const toCard = (paragraphs: string[]): Answer => ({
+    title,
+    state: 'info',
+    text: paragraphs.join('\n\n'),
+    actions: learnButtons(hintCount < count ? ['check', 'hint'] : ['check'], language),
+  })
+
+  return changeLab(title, async () => {
+    const written = task.hints[hintCount - 1]
+    if (written) {
+      const paragraphs = [
+        toCardText(written[language]),
+        describeStanding(await save(student, challenge, { hintCount }), language),
+      ]
+      if (hintCount === task.hints.length) paragraphs.push(texts.challenge.nextHintGivesAway)
+      return toCard(paragraphs)
+    }
+
+    const findings = await runCheck(task, student, services)
+    const solution = describeSolution(findings, language)
+    const isFree = result.isGoalMet || findings.length === 0
+    if (isFree) return toCard([solution])
+
+    // The commands count when they are shown, because each can be typed in many other ways.
+    const shownLines = listCommands(findings).filter((line) => line !== 'learn reset')
+    const givenLines = [
+      ...new Set([...result.givenLines, ...shownLines.map((line) => normalizeLine(line, services.catalogue))]),
+    ]
+    return toCard([solution, describeStanding(await save(student, challenge, { hintCount, givenLines }), language)])
+  })
+}
+
+function reset({ asker: { language }, services }: PartContext): Plan {
+  const student = requireStudent(services)
+  const challenge = requireOpenChallenge(student)
+  const texts = courseTexts[language]
+
+  return changeLab(texts.resetTitle, async () => {
+    await openPart(student, challenge.lesson, 'challenge', challenge.task)
+    return {
+      ...challengeCard(challenge, language),
+      title: fill(texts.challenge.resetDone, { number: challenge.number }),
+      state: 'ok',
+    }
+  })
+}
+
+/** @throws Refused `task-not-done`, `already-answered` */
+export function planChallengeAnswer(
+  lesson: Lesson,
+  letter: AnswerLetter,
+  { asker: { language }, services }: PartContext,
+): Plan {
+  const student = requireStudent(services)
+  const texts = courseTexts[language]
+  const number = lessonNumber(lesson, student.lessons)
+
+  const challenge = findChallenge(student.progress(), student.lessons, lesson)
+  if (!challenge?.result.isGoalMet) throw new Refused('task-not-done', { number })
+  if (challenge.result.firstAnswer !== undefined) throw new Refused('already-answered', { number })
+
+  const { question } = challenge.task
+  const chosen = requireAnswer(question, letter)
+  return changeLab(fill(texts.answerTitle, { number }), async () => {
+    const graded = await save(student, challenge, { firstAnswer: chosen.isRight ? 'right' : 'wrong' })
+
+    const paragraphs = [toCardText(chosen.feedback[language])]
+    if (!chosen.isRight) {
+      const right = question.answers.find(({ isRight }) => isRight)!
+      paragraphs.push(fill(texts.challenge.rightAnswerWas, { answer: toCardText(right.text[language]) }))
+    }
+
+    const changes = isOpen(student.progress(), lesson, 'challenge') ? student.cluster.changes() : []
+    return gradeCard(graded, [...paragraphs, describeInProxmox(lesson, changes, language)], language)
+  })
+}
+
+function view(progress: Progress, lessons: readonly Lesson[], language: Language): LessonView | undefined {
+  const challenge = findChallenge(progress, lessons, findOpenLesson(progress, lessons))
+  if (!challenge) return undefined
+
+  const texts = courseTexts[language].challenge
+  const isPassed = challenge.result.firstAnswer !== undefined
+  const task = writeGoal(challenge, language)
+  return {
+    number: challenge.number,
+    title: fill(texts.viewTitle, { title: challenge.lesson.title[language] }),
+    explanation: [fill(texts.rules, points), describeStanding(challenge, language)].join('\n\n'),
+    task: toCardText(task),
+    formatted: { task: parseMarkdown(task) },
+    isPassed,
+    buttons: viewButtons(isPassed ? ['next', 'progress'] : ['check', 'hint', 'progress'], language),
+  }
+}

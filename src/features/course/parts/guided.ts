@@ -1,0 +1,217 @@
+/** The first part of a lesson: an explanation, steps to follow, and a question that may be answered again. */
+import type { Answer, Plan } from '../../../core/command.ts'
+import { Refused } from '../../../core/errors.ts'
+import { fill, type Language } from '../../../core/language.ts'
+import {
+  describeQuestion,
+  describeSolution,
+  type LearnButton,
+  learnButtons,
+  notDoneCard,
+  requireAnswer,
+  viewButtons,
+} from '../cards.ts'
+import type { LessonView, Progress, Student } from '../classroom/student.ts'
+import { findTerm } from '../glossary.ts'
+import type { AnswerLetter, Lesson } from '../lesson.ts'
+import { parseMarkdown, toCardText } from '../lessons/markdown.ts'
+import { drawPicture } from '../pictures/pictures.ts'
+import { changeLab } from '../plans.ts'
+import {
+  findOpenLesson,
+  hasPassed,
+  isOpen,
+  lessonNumber,
+  listRequired,
+  openPart,
+  refuseDuringExam,
+  requireOpenLesson,
+  requireStudent,
+  resultOf,
+  saveResult,
+} from '../progress.ts'
+import { runCheck } from '../run-check.ts'
+import { courseTexts } from '../texts.ts'
+import { describeInProxmox } from '../transfer.ts'
+import type { CoursePart, PartContext } from './part.ts'
+
+export const guidedPart: CoursePart = {
+  show: (context) => planLesson(findOpenOrFirst(requireStudent(context.services)), context),
+  check,
+  hint,
+  reset,
+  view,
+}
+
+const findOpenOrFirst = (student: Student): Lesson =>
+  findOpenLesson(student.progress(), student.lessons) ?? student.lessons[0]!
+
+/** Shows a lesson, and opens it unless it is open. Buttons and incidents use its language from then on. */
+export function planLesson(lesson: Lesson, { asker: { identity, language }, services }: PartContext): Plan {
+  const student = requireStudent(services)
+  refuseDuringExam(student.progress())
+
+  const title = describeTitle(lesson, student.lessons, language)
+  return changeLab(title, async () => {
+    await services.preferences.setLanguage(identity, language)
+    if (!isOpen(student.progress(), lesson, 'guided')) await openPart(student, lesson, 'guided', lesson.guided)
+
+    const paragraphs = [writeTopic(lesson, language), writeTask(lesson, language)].map(toCardText)
+    const card: Answer = {
+      title,
+      state: 'info',
+      text: [...paragraphs, courseTexts[language].whenDone].join('\n\n'),
+      actions: learnButtons(['check', 'hint'], language),
+      lesson: lessonNumber(lesson, student.lessons),
+    }
+    if (lesson.picture) card.image = await drawPicture(lesson.picture, language)
+    return card
+  })
+}
+
+/** A teacher's lessons follow the optional one, so their numbers are beyond the count. */
+function describeTitle(lesson: Lesson, lessons: readonly Lesson[], language: Language): string {
+  const texts = courseTexts[language]
+  const count = listRequired(lessons).filter(({ isBuiltIn }) => isBuiltIn).length
+  const values = { number: lessonNumber(lesson, lessons), count, title: lesson.title[language] }
+
+  if (lesson.isOptional) return fill(texts.optionalTitle, values)
+  return fill(lesson.isBuiltIn ? texts.title : texts.ownTitle, values)
+}
+
+/** Writes the explanation and the new terms as Markdown. */
+function writeTopic({ explanation, terms }: Lesson, language: Language): string {
+  const names = terms.map((name) => findTerm(name)![language].name)
+  if (names.length === 0) return explanation[language]
+
+  const termsLine = fill(courseTexts[language].terms, { terms: names.join(', '), first: names[0]!.toLowerCase() })
+  return `${explanation[language]}\n\n${termsLine}`
+}
+
+/** Writes the goal and the steps as Markdown. */
+function writeTask({ guided: { goal, steps } }: Lesson, language: Language): string {
+  const items = steps.map((step, index) => `${index + 1}. ${step[language].replaceAll('\n', '\n    ')}`)
+  return [fill(courseTexts[language].goal, { goal: goal[language] }), '', ...items].join('\n')
+}
+
+export function guidedQuestionCard(lesson: Lesson, lessons: readonly Lesson[], language: Language): Answer {
+  const number = lessonNumber(lesson, lessons)
+  const title = fill(courseTexts[language].taskDone, { number })
+  return { title, state: 'ok', ...describeQuestion(lesson.guided.question, String(number), language) }
+}
+
+function check({ asker: { language }, services }: PartContext): Plan {
+  const student = requireStudent(services)
+  const lesson = requireOpenLesson(student)
+  const texts = courseTexts[language]
+  const number = lessonNumber(lesson, student.lessons)
+
+  return changeLab(fill(texts.checkTitle, { number }), async () => {
+    const findings = await runCheck(lesson.guided, student, services)
+    const checkCount = resultOf(student.progress(), lesson).checkCount + 1
+    await saveResult(student, lesson, { checkCount, isTaskDone: findings.length === 0 })
+
+    if (findings.length === 0) return guidedQuestionCard(lesson, student.lessons, language)
+    return notDoneCard(fill(texts.notYet, { number }), findings, services, language)
+  })
+}
+
+function hint({ asker: { language }, services }: PartContext): Plan {
+  const student = requireStudent(services)
+  const lesson = requireOpenLesson(student)
+
+  const { hints } = lesson.guided
+  const hintCount = Math.min(resultOf(student.progress(), lesson).hintCount + 1, hints.length + 1)
+  const title = fill(courseTexts[language].hintTitle, { number: hintCount, count: hints.length + 1 })
+
+  return changeLab(title, async () => {
+    await saveResult(student, lesson, { hintCount })
+
+    const written = hints[hintCount - 1]
+    if (written) {
+      return {
+        title,
+        state: 'info',
+        text: toCardText(written[language]),
+        actions: learnButtons(['check', 'hint'], language),
+      }
+    }
+
+    const text = describeSolution(await runCheck(lesson.guided, student, services), language)
+    return { title, state: 'info', text, actions: learnButtons(['check'], language) }
+  })
+}
+
+function reset({ asker: { language }, services }: PartContext): Plan {
+  const student = requireStudent(services)
+  const lesson = findOpenOrFirst(student)
+  const texts = courseTexts[language]
+
+  return changeLab(texts.resetTitle, async () => {
+    await openPart(student, lesson, 'guided', lesson.guided)
+
+    const number = lessonNumber(lesson, student.lessons)
+    return {
+      title: fill(texts.resetDone, { number }),
+      text: toCardText(writeTask(lesson, language)),
+      actions: learnButtons(['check', 'hint', 'start'], language),
+      lesson: number,
+    }
+  })
+}
+
+/** @throws Refused `task-not-done` */
+export function planGuidedAnswer(
+  lesson: Lesson,
+  letter: AnswerLetter,
+  { asker: { language }, services }: PartContext,
+): Plan {
+  const student = requireStudent(services)
+  const texts = courseTexts[language]
+  const number = lessonNumber(lesson, student.lessons)
+
+  const { isTaskDone, passedAt, wrongAnswerCount = 0 } = resultOf(student.progress(), lesson)
+  if (!isTaskDone) throw new Refused('task-not-done', { number })
+
+  const answer = requireAnswer(lesson.guided.question, letter)
+  const feedback = toCardText(answer.feedback[language])
+  return changeLab(fill(texts.answerTitle, { number }), async () => {
+    if (!answer.isRight) {
+      if (!passedAt) await saveResult(student, lesson, { wrongAnswerCount: wrongAnswerCount + 1 })
+      const question = guidedQuestionCard(lesson, student.lessons, language)
+      return { ...question, title: texts.wrong, state: 'warning', text: `${feedback}\n\n${question.text}` }
+    }
+
+    if (!passedAt) await saveResult(student, lesson, { passedAt: new Date().toISOString() })
+
+    // The button of an old card may answer while the cluster is that of another lesson.
+    const changes = isOpen(student.progress(), lesson, 'guided') ? student.cluster.changes() : []
+    const nextStep = lesson.drawChallenge ? texts.goOnToChallenge : texts.goOn
+    return {
+      title: fill(texts.right, { number }),
+      text: [feedback, describeInProxmox(lesson, changes, language), nextStep].filter(Boolean).join('\n\n'),
+      actions: learnButtons(listButtonsAfterPassing(lesson), language),
+    }
+  })
+}
+
+const listButtonsAfterPassing = ({ drawChallenge }: Lesson): LearnButton[] =>
+  drawChallenge ? ['challenge', 'next', 'progress'] : ['next', 'progress']
+
+function view(progress: Progress, lessons: readonly Lesson[], language: Language): LessonView | undefined {
+  const lesson = findOpenLesson(progress, lessons)
+  if (!lesson) return undefined
+
+  const isPassed = hasPassed(progress, lesson)
+  const topic = writeTopic(lesson, language)
+  const task = writeTask(lesson, language)
+  return {
+    number: lessonNumber(lesson, lessons),
+    title: lesson.title[language],
+    explanation: toCardText(topic),
+    task: toCardText(task),
+    formatted: { explanation: parseMarkdown(topic), task: parseMarkdown(task) },
+    isPassed,
+    buttons: viewButtons(isPassed ? listButtonsAfterPassing(lesson) : ['check', 'hint', 'progress'], language),
+  }
+}

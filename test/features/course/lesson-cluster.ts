@@ -1,0 +1,43 @@
+import { onTestFinished } from 'vitest'
+import { readHistory, recordHistory } from '../../../src/app/classroom/cluster-history.ts'
+import { runStep } from '../../../src/app/classroom/run-step.ts'
+import { startSimulation } from '../../../src/app/classroom/simulation.ts'
+import type { StartingStep } from '../../../src/features/course/classroom/starting-state.ts'
+import type { Progress, Student } from '../../../src/features/course/classroom/student.ts'
+import type { LessonFacts, Task } from '../../../src/features/course/lesson.ts'
+import { runCheck } from '../../../src/features/course/run-check.ts'
+import { waitForStatistics } from '../../../src/features/course/starting-steps.ts'
+import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
+
+/** The starting state of a task. `after` changes it through the simulator's API and returns what the check finds missing. */
+export async function openTask(task: Task) {
+  const sim = await startSimulation(task.start)
+  recordHistory(sim.cluster)
+  const proxmox = createProxmoxWriter({
+    cluster: 'practice',
+    endpoints: sim.endpoints.slice(0, 1),
+    auth: { token: sim.readToken },
+    tls: { ca: sim.ca },
+  })
+  onTestFinished(async () => {
+    await proxmox.close()
+    await sim.close()
+  })
+
+  const progress: Progress = { results: {} }
+  const student = {
+    progress: () => progress,
+    cluster: { proxmox: () => proxmox, nodes: () => sim.cluster.nodes, history: () => readHistory(sim.cluster) },
+  } as unknown as Student
+  const check = () => runCheck(task, student, {} as LessonFacts['services'])
+
+  async function after(...steps: StartingStep[]) {
+    for (const step of [...steps, waitForStatistics]) await runStep(sim.cluster, step)
+    const findings = await check()
+    const unfilled = findings.find(({ says }) => /[{}]/.test(says.en + says.es))
+    if (unfilled) throw new Error(`a place is not filled: ${unfilled.says.en}`)
+    return [...new Set(findings.map(({ says }) => says.en))].join('\n') || 'passed'
+  }
+  const solution = async () => (await check()).flatMap(({ commands }) => commands)
+  return { sim, progress, after, solution }
+}
