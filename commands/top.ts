@@ -6,7 +6,8 @@ import { findGuest, readResources } from '../src/core/guests/find.ts'
 import { fill } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
 import { tryWithin } from '../src/core/try-within.ts'
-import { draw, toDataUrl } from '../src/features/charts/draw.ts'
+import { draw } from '../src/features/charts/draw.ts'
+import { toDataUrl } from '../src/features/png/data-url.ts'
 import type { Reader } from '../src/features/usage/describe-usage.ts'
 import {
   buildChart,

@@ -2,9 +2,10 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { draw, toDataUrl } from '../../src/features/charts/draw.ts'
+import { draw } from '../../src/features/charts/draw.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
 import { criteria, findWinners, platforms, totalOf } from '../../src/features/course/platforms.ts'
+import { toDataUrl } from '../../src/features/png/data-url.ts'
 
 const weight = arg.integer({ min: 0, max: 5 }).prefault('1')
 const maxStoredTries = 50

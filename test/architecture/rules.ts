@@ -30,6 +30,7 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
     'recap',
     'incidents',
     'watch',
+    'png',
   ],
   cluster: ['backups', 'nodes', 'ha', 'ceph', 'guests', 'storage', 'access'],
   engine: ['audit', 'jobs', 'messaging', 'store'],

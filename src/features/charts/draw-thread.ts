@@ -6,7 +6,7 @@ import { layOutUsageChart, type UsageChart } from '../../cluster/guests/usage-ch
 import { layOutPlatformChart, type PlatformChart } from '../course/platform-chart.ts'
 import { layOutDrillChart } from '../drills/picture/options.ts'
 import type { Picture } from '../drills/report/report-picture.ts'
-import { renderSvg } from './render.ts'
+import { renderSvg } from '../png/render.ts'
 
 /** The data of a chart. Its options are made in the thread, because they contain functions. */
 export type Chart = Picture | UsageChart | PlatformChart

@@ -22,8 +22,6 @@ export function draw(chart: Chart, signal?: AbortSignal): Promise<Buffer> {
   return png
 }
 
-export const toDataUrl = (png: Buffer): string => `data:image/png;base64,${png.toString('base64')}`
-
 async function drawInThread(chart: Chart): Promise<Buffer> {
   clearTimeout(idleTimer)
   thread ??= new Worker(new URL('./draw-thread.js', import.meta.url))

@@ -6,7 +6,8 @@ import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
 import { formCluster } from '../../../src/simulator/hosts.ts'
 import { openTask } from './lesson-cluster.ts'
 
-const open = (id: string) => openTask(readBuiltInLessons().find((lesson) => lesson.id === id)!.guided)
+const open = (id: string, askedNodeIndex = 0) =>
+  openTask(readBuiltInLessons().find((lesson) => lesson.id === id)!.guided, askedNodeIndex)
 
 const web1 = { vmid: 100, name: 'web1' }
 const db1 = { vmid: 101, name: 'db1' }
@@ -139,7 +140,9 @@ test('the disk array is as good as the NAS, but a folder that is only marked as 
 test('any VM counts that is large enough, whatever earlier tries are left', async () => {
   const { after } = await open('vm-from-iso')
   expect(await after()).toContain('no VM yet')
-  expect(await after(createVm(web1, 'pve1', { scsi0: 'local-lvm:4' }))).toMatch(/cores: 1 of 2.*memory: 1 GiB of 4 GiB.*local-lvm.*no ISO/s)
+  expect(await after(createVm(web1, 'pve1', { scsi0: 'local-lvm:4' }))).toMatch(
+    /cores: 1 of 2.*memory: 1 GiB of 4 GiB.*local-lvm.*no ISO/s,
+  )
   expect(
     await after(createVm(db1, 'pve3', { sockets: 2, memory: 8192, ide2: 'NASAccess:iso/Win11.iso,media=cdrom' })),
   ).toMatch(/^db1 is not running/)
@@ -191,7 +194,7 @@ test('the HA group may have any name and order, and the drive may hold a shared 
 })
 
 test('only failures count that moved web1, and a network cut is a crash too', async () => {
-  const { after } = await open('shutdown-and-crash')
+  const { after } = await open('shutdown-and-crash', 1)
   const shutDown = (node: string) => [call('POST', `/nodes/${node}/status`, { command: 'shutdown' }), wait(300)]
   expect(await after(...shutDown('pve3'), restore('pve3'), wait(100))).toMatch(/after a shutdown.*from a crash/s)
   expect(await after(...shutDown('pve1'), restore('pve1'), wait(300))).toMatch(/^web1 has not yet been recovered/)

@@ -10,12 +10,12 @@ import { waitForStatistics } from '../../../src/features/course/starting-steps.t
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 
 /** The starting state of a task. `after` changes it through the simulator's API and returns what the check finds missing. */
-export async function openTask(task: Task) {
+export async function openTask(task: Task, askedNodeIndex = 0) {
   const sim = await startSimulation(task.start)
   recordHistory(sim.cluster)
   const proxmox = createProxmoxWriter({
     cluster: 'practice',
-    endpoints: sim.endpoints.slice(0, 1),
+    endpoints: [sim.endpoints[askedNodeIndex]!],
     auth: { token: sim.readToken },
     tls: { ca: sim.ca },
   })

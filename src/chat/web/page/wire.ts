@@ -1,4 +1,6 @@
 import type { ListedMessage, MessageError, Table } from '../../../core/message.ts'
+import type { ListedMessage, MessageError } from '../../../core/message.ts'
+import type { TextNode } from '../../../core/text-node.ts'
 
 /** An entry of GET /api/messages and of the stream. */
 export type Listed = Omit<ListedMessage, 'at'> & {
@@ -135,6 +137,7 @@ export interface Lesson {
   title: string
   explanation: string
   task: string
+  formatted?: { explanation?: TextNode[]; task?: TextNode[] }
   isPassed: boolean
   buttons: { label: string; line: string }[]
 }

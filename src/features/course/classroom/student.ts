@@ -1,9 +1,9 @@
 /** What the `learn` commands use. docs/develop/architecture.md shows how a student's lab is kept apart from everything else. */
 import type { Explanation } from '../../../core/command.ts'
+import type { TextNode } from '../../../core/text-node.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import type { ExamAttempt } from '../exam/attempt.ts'
 import type { Lesson } from '../lesson.ts'
-import type { TextNode } from '../lessons/markdown.ts'
 import type { Weights } from '../platforms.ts'
 import type { HardwareChange, StartingState } from './starting-state.ts'
 

@@ -1,10 +1,6 @@
 /** The Markdown of a lesson, for the page and for chats. HTML in it is no markup: it is shown as it was written. */
 import { Lexer, type MarkedToken, type Token, type Tokens } from 'marked'
-
-type Tag = 'p' | 'h4' | 'blockquote' | 'ul' | 'ol' | 'li' | 'strong' | 'em' | 'del' | 'code' | 'pre'
-
-/** A text, or an element of the page. A link is always `http:` or `https:`. */
-export type TextNode = string | { tag: Tag; children: TextNode[] } | { tag: 'a'; href: string; children: TextNode[] }
+import type { TextNode } from '../../../core/text-node.ts'
 
 /** An open page asks for its lesson every second. */
 const nodesByMarkdown = new Map<string, TextNode[]>()

@@ -1,5 +1,5 @@
 import { h, type VNode } from 'preact'
-import type { TextNode } from '../../../../features/course/lessons/markdown.ts'
+import type { TextNode } from '../../../../core/text-node.ts'
 import { html } from '../html.ts'
 import { Command, RichText } from '../rich-text.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { toDataUrl } from '../../../src/features/charts/draw.ts'
-import { encodeWithPalette } from '../../../src/features/charts/palette-png.ts'
-import { renderSvg } from '../../../src/features/charts/render.ts'
+import { toDataUrl } from '../../../src/features/png/data-url.ts'
+import { encodeWithPalette } from '../../../src/features/png/palette-png.ts'
+import { renderSvg } from '../../../src/features/png/render.ts'
 
 const wrap = (content: string): string =>
   `<svg xmlns="http://www.w3.org/2000/svg" width="61" height="20">${content}</svg>`
