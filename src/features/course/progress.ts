@@ -1,6 +1,7 @@
 import { Refused } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
 import type { LessonResult, Progress, Student } from './classroom/student.ts'
+import { findRunningAttempt } from './exam/attempt.ts'
 import type { Lesson, Task } from './lesson.ts'
 
 /** @throws Refused `course-off` */
@@ -30,8 +31,8 @@ export function requireLesson(student: Student, number: number | undefined): Les
 }
 
 /** Anything that replaces the cluster would end the exam. @throws Refused `exam-is-open` */
-export function refuseDuringExam({ part, exams = [] }: Progress): void {
-  if (part === 'exam' && exams.at(-1)?.grade === undefined) throw new Refused('exam-is-open')
+export function refuseDuringExam(progress: Progress): void {
+  if (findRunningAttempt(progress)) throw new Refused('exam-is-open')
 }
 
 export const lessonNumber = (lesson: Lesson, lessons: readonly Lesson[]): number => lessons.indexOf(lesson) + 1

@@ -1,5 +1,4 @@
 import type { ListedMessage, MessageError, Table } from '../../../core/message.ts'
-import type { ListedMessage, MessageError } from '../../../core/message.ts'
 import type { TextNode } from '../../../core/text-node.ts'
 
 /** An entry of GET /api/messages and of the stream. */

@@ -1,6 +1,7 @@
 import type { Language } from '../../../core/language.ts'
 import type { Services } from '../../../core/services.ts'
 import type { LessonView, Progress } from '../classroom/student.ts'
+import { examPart } from '../exam/exam-part.ts'
 import type { Lesson } from '../lesson.ts'
 import { findOpenLesson, requireStudent } from '../progress.ts'
 import { challengePart, findChallenge } from './challenge.ts'
@@ -9,6 +10,8 @@ import type { CoursePart } from './part.ts'
 
 /** A challenge that the teacher has taken out of its file falls back to the guided part. */
 function choosePart(progress: Progress, lessons: readonly Lesson[]): CoursePart {
+  if (progress.part === 'exam') return examPart
+
   const hasChallenge = findChallenge(progress, lessons, findOpenLesson(progress, lessons)) !== undefined
   return progress.part === 'challenge' && hasChallenge ? challengePart : guidedPart
 }
