@@ -54,7 +54,7 @@ export class StudentLab {
     this.#outbox = new StudentOutbox(
       record,
       host.runtime,
-      ({ message }) => this.offeredLines.addTexts(message),
+      (card) => this.offeredLines.addTexts(card),
       // A notice about a damaged cluster is sent before any runs.
       (message) => (this.#sim ? withClusterIdentity(message, this.#sim) : message),
     )

@@ -6,12 +6,14 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startClass } from '../../../../src/app/class.ts'
 import { readEnvironment } from '../../../../src/config.ts'
 import { StudentFiles } from '../../../../src/features/course/classroom/student-files.ts'
-import { lessons } from '../../../../src/features/course/syllabus.ts'
+import { readBuiltInLessons } from '../../../../src/features/course/lessons/lesson-folder.ts'
 import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
 import { barriers } from '../../../fixtures/readable.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
 import { finishedStudent } from './graded-students.ts'
+
+const lessons = readBuiltInLessons()
 
 const laptop = { width: 1366, height: 768 }
 const phone = { width: 390, height: 844 }
@@ -59,7 +61,7 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", { timeout: 1
       LOG_LEVEL: 'error',
     })
     const listen = { host: '127.0.0.1', port: await findFreePort() }
-    running = await startClass({ environment, listen, publicUrl: `http://127.0.0.1:${listen.port}`, size: 30 })
+    running = await startClass({ environment, listen, publicUrl: `http://127.0.0.1:${listen.port}`, size: 30, lessons })
     browser = await startBrowser()
 
     student = await open('/join', phone)
