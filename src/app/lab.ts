@@ -51,7 +51,7 @@ const texts = {
     newBuild: 'Nueva compilación: se reinician el bot y el worker.',
     firstLines: {
       blueprint: 'plano planificar azuay',
-      vm: 'vm crear nombre:web1 iso:debian-12.iso núcleos:2 memoria:4G disco:32G',
+      vm: 'vm crear web1 iso:debian-12.iso',
       cluster: 'cluster crear oficina',
     },
   },
