@@ -21,7 +21,7 @@ const captureAll = (text: string, pattern: RegExp): string[] => [...text.matchAl
 const findRow = (text: string, name: string): string =>
   text.split('\n').findLast((line) => new RegExp(`(?:^|\\s)${name}\\s`).test(line)) ?? ''
 
-export async function order(chat: ExamChat, line: string): Promise<string> {
+async function order(chat: ExamChat, line: string): Promise<string> {
   const card = await chat.say(line)
   return card.includes('para confirmar') ? chat.confirm() : card
 }

@@ -56,11 +56,17 @@ export async function seatExaminee(course: CourseBot, user: string, language: st
     },
   }
 
+  /** Types a line, and confirms it if its card asks for that. */
+  async function order(line: string): Promise<string> {
+    const card = await chat.say(line)
+    return lastCard.message.actions?.some(({ id }) => id === 'confirm') ? chat.confirm() : card
+  }
+
   const progress = (): Promise<ReturnType<Student['progress']>> => seat().use(({ student }) => student.progress())
 
   /** Stops the student's cluster, so that it takes no time from the tests that follow. */
   const leave = (): Promise<void> => seat().close()
-  return { ...chat, web, seat, progress, leave }
+  return { ...chat, order, web, seat, progress, leave }
 }
 
 const isOver = ({ message }: ListedMessage): boolean => !['waiting', 'queued', 'running'].includes(message.state)

@@ -1,0 +1,77 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { addDamage, isRepaired } from '../../../../src/features/course/exam/grading.ts'
+import { inspectShop } from '../../../../src/features/course/exam/inspect.ts'
+import {
+  describeFault,
+  drawNight,
+  type Fault,
+  faultKinds,
+  type Night,
+  startingStateOf,
+} from '../../../../src/features/course/exam/night.ts'
+import { until } from '../../../until.ts'
+import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
+import { type Examinee, findSeed, seatExaminee } from './examinee.ts'
+
+let course: CourseBot
+beforeAll(async () => {
+  course = await startCourseBot()
+})
+afterAll(() => course.close())
+
+/** Ceph gives up on a disk after ten minutes, and HA has long finished by then. */
+const longWaitSeconds = 900
+
+const freshAttempt = { seed: 0, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
+
+const nights: Night[] = [
+  drawNight(1, []),
+  ...faultKinds.map((kind, index) => drawNight(index, [kind])),
+  drawNight(findSeed('lost-quorum', 'local-iso', 'ha-disabled')),
+  drawNight(findSeed('lost-quorum', 'local-disk', 'full-storage')),
+  drawNight(findSeed('cut-cable', 'frozen', 'strict-rule')),
+  drawNight(findSeed('power-cut', 'crashed', 'leftover-lock')),
+]
+
+const cases = nights.map((night, index) => ({
+  night,
+  user: `student${index}`,
+  title: night.faults.map(({ kind }) => kind).join(' with ') || 'no fault',
+}))
+
+async function judge({ seat }: Examinee, night: Night) {
+  const { problems } = await until(async () => {
+    const inspection = await seat().use(({ student, services }) => inspectShop(night, student, services))
+    return inspection !== 'unreadable' && inspection
+  }, 'the cluster to answer')
+
+  const repaired = night.faults.filter((fault) => isRepaired(fault, night, problems))
+  return { repaired: repaired.map(({ kind }) => kind), damage: addDamage(freshAttempt, night, problems) }
+}
+
+/** Types the repair that the result shows. */
+async function repair(student: Examinee, fault: Fault): Promise<void> {
+  const line = /`\/pve (.+?)`/.exec(describeFault(fault, 'repair', 'en'))![1]!
+  const card = await student.order(line)
+  if (fault.kind === 'full-storage') await student.order(`storage delete ${/\S+qemu-900\S+/.exec(card)}`)
+}
+
+test.concurrent.for(cases)('$title: the cluster stays as it is until the repairs', async ({ night, user }) => {
+  const student = await seatExaminee(course, user, 'en')
+  await student.seat().use((lab) => lab.student.cluster.reset(startingStateOf(night)))
+  expect(await judge(student, night)).toEqual({ repaired: [], damage: [] })
+
+  await student.seat().use(({ sim }) => sim.cluster.clock.advance(longWaitSeconds))
+  expect(await judge(student, night)).toEqual({ repaired: [], damage: [] })
+
+  await student.say('learn speed 50')
+  for (const [index, fault] of night.faults.toReversed().entries()) {
+    await repair(student, fault)
+    await until(async () => (await judge(student, night)).repaired.includes(fault.kind), `${fault.kind} to be repaired`)
+
+    const { repaired, damage } = await judge(student, night)
+    expect(repaired).toHaveLength(index + 1)
+    expect(damage).toEqual([])
+  }
+  await student.leave()
+})
