@@ -33,7 +33,7 @@ async function finish(student: Examinee): Promise<string> {
   return result
 }
 
-test.concurrent('the exam begins after a confirmation, and keeps the lesson', async () => {
+test('the exam begins after a confirmation, and keeps the lesson', async () => {
   const student = await seatExaminee(course, 'beginner', 'en')
   await student.say('learn start 3')
   const { lessonId } = await student.progress()
@@ -50,7 +50,7 @@ test.concurrent('the exam begins after a confirmation, and keeps the lesson', as
   await student.leave()
 })
 
-test.concurrent('a typing error in a report costs nothing, and a report can be replaced or withdrawn', async () => {
+test('a typing error in a report costs nothing, and a report can be replaced or withdrawn', async () => {
   const student = await seatInExam('typist')
 
   expect(await student.say('learn report frozen nobody')).toContain('This has cost you nothing')
@@ -66,7 +66,7 @@ test.concurrent('a typing error in a report costs nothing, and a report can be r
   expect(result).not.toContain('Wrong report')
 })
 
-test.concurrent('reports are limited, get no verdict before the end, and cost a point if they are wrong', async () => {
+test('reports are limited, get no verdict before the end, and cost a point if they are wrong', async () => {
   const student = await seatInExam('guesser')
 
   const right = await student.say(`learn report frozen ${frozen}`)
@@ -83,7 +83,7 @@ test.concurrent('reports are limited, get no verdict before the end, and cost a 
   await student.leave()
 })
 
-test.concurrent('repairs without reports stay under 3, and the result names a pressed button', async () => {
+test('repairs without reports stay under 3, and the result names a pressed button', async () => {
   const student = await seatInExam('silent')
   const card = await student.web.say(`vm show ${frozen}`)
   await student.web.click(card, card.message.actions!.find(({ line }) => line?.startsWith('vm resume'))!.id)
@@ -96,7 +96,7 @@ test.concurrent('repairs without reports stay under 3, and the result names a pr
   expect(result.match(/a card gave you: «.+»/g)).toEqual([expect.stringContaining('vm resume')])
 })
 
-test.concurrent('deleting a faulty guest is no repair, and a needless stop or a deleted backup is damage', async () => {
+test('deleting a faulty guest is no repair, and a needless stop or a deleted backup is damage', async () => {
   const student = await seatInExam('vandal')
   const backups = await student.say('storage contents NASAccess')
   await student.order(`storage delete ${new RegExp(`\\S+qemu-${night.services[0]!.vmid}-\\S+`).exec(backups)}`)
@@ -112,7 +112,7 @@ test.concurrent('deleting a faulty guest is no repair, and a needless stop or a 
   expect(result).toContain(`${healthy.name} was stopped or restarted without need (−1)`)
 })
 
-test.concurrent('a frozen guest may be repaired by a stop and a start', async () => {
+test('a frozen guest may be repaired by a stop and a start', async () => {
   const student = await seatInExam('restarter')
   await student.order(`vm stop ${frozen}`)
   await student.order(`vm start ${frozen}`)
@@ -120,7 +120,7 @@ test.concurrent('a frozen guest may be repaired by a stop and a start', async ()
   expect(await finish(student)).toContain('Repaired: 1 of 3. Broken: 0.')
 })
 
-test.concurrent('an exam can be handed in while all nodes are off', async () => {
+test('an exam can be handed in while all nodes are off', async () => {
   const student = await seatInExam('blackout')
   for (const node of ['pve1', 'pve2', 'pve3']) await student.say(`learn cut ${node}`)
 
@@ -130,14 +130,14 @@ test.concurrent('an exam can be handed in while all nodes are off', async () => 
   expect(result).toContain('pve2 was left offline')
 })
 
-test.concurrent('an exam can be handed in with its quorum still lost, which is no damage', async () => {
+test('an exam can be handed in with its quorum still lost, which is no damage', async () => {
   const student = await seatExaminee(course, 'quitter', 'en', findSeed('lost-quorum'))
   await student.say('learn report quorum pve3')
 
   expect(await finish(student)).toContain('Found: 1 of 3. Repaired: 0 of 3. Broken: 0.')
 })
 
-test.concurrent('a later exam is practice, and the first grade stays', async () => {
+test('a later exam is practice, and the first grade stays', async () => {
   const student = await seatInExam('repeater')
   await student.say(`learn report frozen ${frozen}`)
   const result = await student.order('learn exam finish')
@@ -150,7 +150,7 @@ test.concurrent('a later exam is practice, and the first grade stays', async () 
   await student.leave()
 })
 
-test.concurrent('a hint points to a fault that is not reported, and costs a point', async () => {
+test('a hint points to a fault that is not reported, and costs a point', async () => {
   const student = await seatInExam('asker')
   await student.say(`learn report frozen ${frozen}`)
   await student.say(`learn report stopped ${crashed}`)
@@ -161,7 +161,7 @@ test.concurrent('a hint points to a fault that is not reported, and costs a poin
   expect(await finish(student)).toContain('Exam result: 2 of 10')
 })
 
-test.concurrent('a reset brings the same faults back, and keeps reports and damage', async () => {
+test('a reset brings the same faults back, and keeps reports and damage', async () => {
   const student = await seatInExam('resetter', 'es')
   await student.say(`aprender reportar congelada ${frozen}`)
   await student.order(`vm reanudar ${frozen}`)

@@ -56,7 +56,7 @@ async function repair(student: Examinee, fault: Fault): Promise<void> {
   if (fault.kind === 'full-storage') await student.order(`storage delete ${/\S+qemu-900\S+/.exec(card)}`)
 }
 
-test.concurrent.for(cases)('$title: the cluster stays as it is until the repairs', async ({ night, user }) => {
+test.for(cases)('$title: the cluster stays as it is until the repairs', async ({ night, user }) => {
   const student = await seatExaminee(course, user, 'en')
   await student.seat().use((lab) => lab.student.cluster.reset(startingStateOf(night)))
   expect(await judge(student, night)).toEqual({ repaired: [], damage: [] })

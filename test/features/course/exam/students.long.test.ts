@@ -17,7 +17,7 @@ const nights = findSeedsForAllFaults().map((seed) => ({
     .join(', '),
 }))
 
-test.concurrent.for(nights)('a student who reads the Spanish cards gets 10 with $faults', async ({ seed }) => {
+test.for(nights)('a student who reads the Spanish cards gets 10 with $faults', async ({ seed }) => {
   const student = await seatExaminee(course, `reader${seed}`, 'es', seed)
 
   await solveExam(student)
