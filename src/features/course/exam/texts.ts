@@ -76,7 +76,7 @@ const en = {
   finish: {
     title: 'Hand in the exam',
     final: 'The cluster is graded as it is when you confirm, and that cannot be undone.',
-    fewReports: 'You have made {count} reports, and there are three faults.',
+    fewReports: 'There are three faults, and you have reported {count}.',
     busy: 'Still in progress: {job}. Wait for it before you confirm.',
     settling: 'The cluster is still changing: a node is starting, or a task or HA is at work. Wait before you confirm.',
   },
@@ -170,7 +170,7 @@ export const examTexts: Bilingual<typeof en> = {
     finish: {
       title: 'Entregar el examen',
       final: 'El clúster se califica tal como esté cuando confirmes, y eso no se puede deshacer.',
-      fewReports: 'Hay tres fallas, y tus reportes son {count}.',
+      fewReports: 'Hay tres fallas, y has reportado {count}.',
       busy: 'Sigue en curso: {job}. Espera a que termine antes de confirmar.',
       settling:
         'El clúster todavía está cambiando: un nodo está arrancando, o hay una tarea o HA trabajando. Espera antes de confirmar.',

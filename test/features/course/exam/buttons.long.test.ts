@@ -16,7 +16,7 @@ afterAll(() => course.close())
 async function takeExam(seed: number) {
   const student = await seatExaminee(course, `presser${seed}`, 'es', seed)
   const outcome = await pressEverything(student)
-  await student.leave()
+  await course.bot().registry!.remove(`web:presser${seed}`)
   return outcome
 }
 
@@ -39,7 +39,7 @@ test(`pressing every button averages under 3 of 10 over ${seedCount} seeds`, {
     pressCount: sum(outcomes.map(({ pressCount }) => pressCount)),
     repairCount: sum(outcomes.map(({ repairCount }) => repairCount)),
   }
-  console.info(`${seedCount} exams by buttons alone: ${JSON.stringify(figures)}`)
+  process.stdout.write(`\n${seedCount} exams by buttons alone: ${JSON.stringify(figures)}\n`)
 
   expect(figures.repairCount).toBeGreaterThan(0)
   expect(figures.bestGrade).toBeLessThan(3)
