@@ -24,7 +24,7 @@ beforeAll(async () => {
       discord: { token: new Secret(discord.token), guilds: [discord.guildId], apiUrl: discord.apiUrl },
     },
     roles: [{ role: 'admin', who: [`discord:${discord.users.eva}`] }],
-    classroom: { students: ['slack:*'], teachers: [], size: 5 },
+    classroom: { students: ['slack:*'], teachers: [`slack:${slack.users.luis}`], size: 5 },
   })
 })
 afterAll(async () => {
@@ -123,5 +123,16 @@ test("a teacher's message reaches the direct messages in Slack", async () => {
   await discord.slash('class say', { text: 'Five minutes left, @everyone' }, { user: 'eva', channel: 'ops' })
   const card = await cardWith(slack, await slack.dm('ana'), 'Mensaje de')
   expect(read(card)).toContain('Five minutes left, @everyone')
+  expect(slack.violations).toEqual([])
+})
+
+test('a teacher in Slack sees the grades in private, and gets the workbook', async () => {
+  await slack.slash('/pve', 'class grades', { user: 'luis', channel: 'ops' })
+  await slack.until(() => slack.ephemerals('luis').some((shown) => read(shown).includes('✓')))
+  expect(slack.messages('ops')).toEqual([])
+
+  const channel = await slack.dm('luis')
+  await slack.slash('/pve', 'class export grades', { user: 'luis', channel })
+  await until(() => JSON.stringify(slack.messages(channel)).includes('.xlsx'), 'the workbook')
   expect(slack.violations).toEqual([])
 })
