@@ -170,7 +170,7 @@ export interface GradedStudent {
 }
 
 export interface GradebookEntry {
-  stage: 'not-begun' | 'begun' | 'guided-passed' | 'in-challenge' | 'graded'
+  stage: 'not-begun' | 'begun' | 'guided-passed' | 'in-challenge' | 'graded' | 'passed'
   stageText: string
   /** The grade, or the sign of the stage. */
   sign: string

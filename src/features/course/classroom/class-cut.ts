@@ -12,8 +12,11 @@ export interface ClassCut {
 /** `replaced`: the student has reset the cluster, or has opened another lesson, before its nodes were back. */
 export type Recovery = 'not-cut' | 'down' | 'recovered' | 'replaced'
 
-/** A failure would spoil their grade, and a repair would do their work. */
-export const isBeingGraded = ({ part }: Progress): boolean => part === 'challenge' || part === 'exam'
+/** A failure would spoil their grade, and a repair would do their work. The part stays open after its grade is final. */
+export function isBeingGraded({ part, exams, results, lessonId = '' }: Progress): boolean {
+  if (part === 'exam') return exams?.at(-1)?.grade === undefined
+  return part === 'challenge' && results[lessonId]?.challenge?.firstAnswer === undefined
+}
 
 export function addCutNode({ classCut, clusterId }: StudentRecord, node: string): ClassCut {
   const earlierNodes = classCut?.clusterId === clusterId ? classCut.downNodes : []

@@ -7,8 +7,11 @@ import { numberTitles } from './results.ts'
 import type { LessonResult, Progress } from './student.ts'
 import type { StudentRecord } from './student-files.ts'
 
-/** `guided-passed` is also the state of a lesson that was passed before lessons had a challenge. */
-export type Stage = 'not-begun' | 'begun' | 'guided-passed' | 'in-challenge' | 'graded'
+/**
+ * `guided-passed` is also the state of a lesson that was passed before lessons had a challenge. `passed` is the end of a lesson that
+ * has none.
+ */
+export type Stage = 'not-begun' | 'begun' | 'guided-passed' | 'in-challenge' | 'graded' | 'passed'
 
 export interface Entry extends Marks {
   stage: Stage
@@ -42,6 +45,7 @@ export const gradebookWords = {
       'guided-passed': 'guided part passed, no challenge yet',
       'in-challenge': 'challenge begun',
       graded: 'graded',
+      passed: 'passed (the lesson has no challenge)',
     },
   },
   es: {
@@ -60,6 +64,7 @@ export const gradebookWords = {
       'guided-passed': 'parte guiada aprobada, aún sin reto',
       'in-challenge': 'reto empezado',
       graded: 'con nota',
+      passed: 'aprobada (la lección no tiene reto)',
     },
   },
 }
@@ -70,18 +75,19 @@ export function gradeStudent({ identity, name, progress }: StudentRecord, lesson
   return {
     identity,
     name,
-    lessons: lessons.map(({ id }) => enterLesson(progress, id)),
+    lessons: lessons.map((lesson) => enterLesson(progress, lesson)),
     exam: enterExam(progress),
     mean: averageGrade(progress, lessons),
   }
 }
 
-function enterLesson({ results, lessonId }: Progress, id: string): Entry {
+function enterLesson({ results, lessonId }: Progress, { id, drawChallenge }: Lesson): Entry {
   const result = results[id]
   if (!result) return id === lessonId ? { ...notBegun, stage: 'begun' } : notBegun
 
   const marks = markLesson(result)
-  return { ...marks, stage: findStage(result, marks), passedAt: result.passedAt }
+  const isComplete = !drawChallenge && result.passedAt !== undefined && marks.grade === undefined
+  return { ...marks, stage: isComplete ? 'passed' : findStage(result, marks), passedAt: result.passedAt }
 }
 
 function findStage({ challenge, passedAt }: LessonResult, { grade }: Marks): Stage {
@@ -96,7 +102,7 @@ function enterExam(progress: Progress): Entry {
   return { ...marks, stage: marks.grade === undefined ? 'begun' : 'graded' }
 }
 
-const stageSigns = { 'not-begun': '–', begun: '…', 'guided-passed': '✓', 'in-challenge': '▸', graded: '' }
+const stageSigns = { 'not-begun': '–', begun: '…', 'guided-passed': '✓', 'in-challenge': '▸', graded: '', passed: '✓' }
 
 /** The grade, or the sign of the stage before it. */
 export const abbreviateEntry = ({ grade, stage }: Entry): string => String(grade ?? stageSigns[stage])

@@ -4,17 +4,25 @@ import { filesOf, render as renderDiscord, withOverflowFiles } from '../../../..
 import { uploadsOf } from '../../../../src/chat/slack/files.ts'
 import { render as renderSlack } from '../../../../src/chat/slack/render.ts'
 import type { Message } from '../../../../src/core/message.ts'
+import { isBeingGraded } from '../../../../src/features/course/classroom/class-cut.ts'
 import { classGradesTable, gradeStudent } from '../../../../src/features/course/classroom/gradebook.ts'
 import { progressTable, resultsCsv } from '../../../../src/features/course/classroom/results.ts'
-import type { LessonResult } from '../../../../src/features/course/classroom/student.ts'
+import type { LessonResult, Progress } from '../../../../src/features/course/classroom/student.ts'
 import type { StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
 import { announcementCard } from '../../../../src/features/course/classroom/teacher-cards.ts'
 import { writeWorkbook } from '../../../../src/features/course/classroom/workbook.ts'
 import type { Lesson } from '../../../../src/features/course/lesson.ts'
+import { readBuiltInLessons } from '../../../../src/features/course/lessons/lesson-folder.ts'
 import { finishedStudent, gradedResult, passedAt, studentWith } from './graded-students.ts'
 
-const makeLessons = (count: number) =>
-  Array.from({ length: count }, (_, i) => ({ id: `l${i + 1}`, title: { en: 'Votes', es: 'Votación' } }) as Lesson)
+const syllabus = readBuiltInLessons()
+
+const makeLessons = (count: number): Lesson[] =>
+  Array.from({ length: count }, (_, i) => ({
+    ...syllabus[0]!,
+    id: `l${i + 1}`,
+    title: { en: 'Votes', es: 'Votación' },
+  }))
 
 const lessons = makeLessons(2)
 const counts = { checkCount: 1, hintCount: 0 }
@@ -28,6 +36,24 @@ test.each<[string, LessonResult | undefined]>([
 ])('a lesson that is %s has no grade', (stage, result) => {
   const student = studentWith('Ana', { results: result ? { l1: result } : {} })
   expect(gradeStudent(student, lessons).lessons[0]).toMatchObject({ stage, grade: undefined })
+})
+
+test('a passed lesson that has no challenge does not wait for one', () => {
+  const lesson = { ...lessons[0]!, drawChallenge: undefined }
+  const student = studentWith('Ana', { results: { l1: { ...counts, passedAt } } })
+  expect(gradeStudent(student, [lesson]).lessons[0]?.stage).toBe('passed')
+})
+
+const attempt = { seed: 1, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
+
+test.each<[string, Partial<Progress>, boolean]>([
+  ['the guided part', {}, false],
+  ['a challenge', { part: 'challenge' }, true],
+  ['a challenge that is finished', { part: 'challenge', results: { l1: gradedResult(0, 1) } }, false],
+  ['an exam', { part: 'exam', exams: [{ ...attempt, grade: 5 }, attempt] }, true],
+  ['an exam that is handed in', { part: 'exam', exams: [{ ...attempt, grade: 0 }] }, false],
+])('whether a cut leaves out a student in %s', (_, progress, isLeftOut) => {
+  expect(isBeingGraded({ lessonId: 'l1', results: {}, ...progress })).toBe(isLeftOut)
 })
 
 test('a graded lesson has the hints and wrong answers of both parts, and its minutes', () => {

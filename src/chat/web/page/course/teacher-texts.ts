@@ -19,7 +19,7 @@ const en = {
   effort: (hints: number, wrongAnswers: number, minutes: number) =>
     `hints: ${hints}, wrong answers: ${wrongAnswers}, minutes: ${minutes}`,
   cellLegend: 'Grade out of 10, and below it hints · wrong answers · minutes',
-  meanRule: 'The mean is that of the required lessons, without the exam. A lesson without a grade counts as 0.',
+  meanRule: 'The mean is that of the required challenges, without the exam. One that is not done counts as 0.',
   chatOf: (name: string) => `Chat of ${name}`,
   back: 'Back to the class',
   readOnly: 'Read-only',
@@ -53,7 +53,7 @@ const es: typeof en = {
   effort: (hints, wrongAnswers, minutes) =>
     `pistas: ${hints}, respuestas incorrectas: ${wrongAnswers}, minutos: ${minutes}`,
   cellLegend: 'Nota sobre 10 y, debajo, pistas · respuestas incorrectas · minutos',
-  meanRule: 'El promedio es el de las lecciones obligatorias, sin el examen. Una lección sin nota cuenta como 0.',
+  meanRule: 'El promedio es el de los retos obligatorios, sin el examen. Un reto sin nota cuenta como 0.',
   chatOf: (name) => `Chat de ${name}`,
   back: 'Volver a la clase',
   readOnly: 'Solo lectura',
