@@ -2,6 +2,7 @@ import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBot } from '../../../../src/app/bot.ts'
+import { createVm, startVm, web1 } from '../../../../src/features/course/starting-steps.ts'
 import { type RunningSim, startSim } from '../../../../src/simulator/sim.ts'
 import { until } from '../../../until.ts'
 import { asRealCluster, type CourseBot, startCourseBot } from './course-bot.ts'
@@ -167,6 +168,20 @@ test('an unused cluster stops and comes back with the next line, also with a sec
   await second.close()
   for (const card of cards) expect(text(card)).toContain('kept')
   expect((await luis.sim()) === before).toBe(false)
+})
+
+test('the history begins after the starting state, and survives the stop of an unused cluster', async () => {
+  const registry = course.bot().registry!
+  const seat = registry.seatOf('web:luis')!
+  const readHistory = () => seat.use((lab) => lab.student.cluster.history())
+  const steps = [createVm(web1, 'pve3'), startVm(web1, 'pve3')]
+
+  await seat.use((lab) => lab.student.cluster.reset({ scenario: 'cluster', steps }))
+  expect(await readHistory()).toEqual([])
+
+  await seat.use((lab) => lab.student.cluster.change({ kind: 'cut-power', node: 'pve3' }))
+  await registry.maintain(Date.now() + 31 * 60_000)
+  expect(await readHistory()).toEqual([{ kind: 'guest-lost-with-node', vmid: web1.vmid, node: 'pve3' }])
 })
 
 test('removing a student frees the place', async () => {
