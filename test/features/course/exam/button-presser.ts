@@ -10,8 +10,8 @@ const endsTheNight = /^(?:aprender|learn) (?:examen entregar|exam finish|reinici
 /** A slower clock would only make the run longer. */
 const setsTheSpeed = /^(?:aprender velocidad|learn speed)/
 
-/** The places where a person would look first. Their cards lead to the repairs. */
-const firstLines = ['aprender examen', 'aprender velocidad 50', 'estado', 'vm listar', 'ha estado']
+/** The places where a person would look first. With a `porqué` for each VM, their cards offer most repairs. */
+const firstLines = ['aprender velocidad 50', 'estado', 'vm listar', 'ha estado', 'almacenamiento listar', 'ceph estado']
 
 const listChips = (card: ListedMessage): string[] => [
   ...[...textOf(card).matchAll(/`\/pve ([^`\n]+)`/g)].map(([, line]) => line!),
@@ -22,7 +22,8 @@ const listChips = (card: ListedMessage): string[] => [
 export async function pressEverything(
   student: Examinee,
 ): Promise<{ pressCount: number; grade: number; repairCount: number }> {
-  for (const line of firstLines) await student.say(line)
+  const vmids = (await student.say('aprender examen')).match(/(?<=\()\d+(?=\))/g)!
+  for (const line of [...firstLines, ...vmids.map((vmid) => `porqué ${vmid}`)]) await student.say(line)
   await student.say('aprender reconectar')
 
   const pressed = new Set<string>()
