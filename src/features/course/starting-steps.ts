@@ -8,9 +8,6 @@ export interface LessonVm {
   name: string
 }
 
-export const web1: LessonVm = { vmid: 100, name: 'web1' }
-export const db1: LessonVm = { vmid: 101, name: 'db1' }
-
 export const call = (method: ApiCall['method'], path: string, params: ApiCall['params'] = {}): ApiCall => ({
   kind: 'call',
   method,
@@ -35,10 +32,3 @@ export const startVm = ({ vmid }: LessonVm, node: string): ApiCall =>
 
 /** Proxmox lists a new guest without its name until the next report of its node. */
 export const waitForStatistics: StartingStep = { kind: 'wait', seconds: 15 }
-
-/** Puts a VM under HA and waits until the manager has taken it. @param nodes with priorities: `pve1:2,pve2:1` */
-export const protectWithHa = ({ vmid }: LessonVm, nodes: string): StartingStep[] => [
-  call('POST', '/cluster/ha/resources', { sid: `vm:${vmid}`, state: 'started' }),
-  call('POST', '/cluster/ha/rules', { rule: 'web', type: 'node-affinity', resources: `vm:${vmid}`, nodes }),
-  { kind: 'wait', seconds: 60 },
-]
