@@ -10,8 +10,11 @@ const endsTheNight = /^(?:aprender|learn) (?:examen entregar|exam finish|reinici
 /** A slower clock would only make the run longer. */
 const setsTheSpeed = /^(?:aprender velocidad|learn speed)/
 
-/** The places where a person would look first. With a `porqué` for each VM, their cards offer most repairs. */
-const firstLines = ['aprender velocidad 50', 'estado', 'vm listar', 'ha estado', 'almacenamiento listar', 'ceph estado']
+/** The places where a person would look first. With a `porqué` for each VM that does not run, they lead to most repairs. */
+const firstLines = ['aprender examen', 'aprender velocidad 50', 'estado', 'ha estado', 'almacenamiento listar']
+
+/** The class refuses a student who has 15 lines waiting. */
+const pressesAtOnce = 10
 
 const listChips = (card: ListedMessage): string[] => [
   ...[...textOf(card).matchAll(/`\/pve ([^`\n]+)`/g)].map(([, line]) => line!),
@@ -22,8 +25,10 @@ const listChips = (card: ListedMessage): string[] => [
 export async function pressEverything(
   student: Examinee,
 ): Promise<{ pressCount: number; grade: number; repairCount: number }> {
-  const vmids = (await student.say('aprender examen')).match(/(?<=\()\d+(?=\))/g)!
-  for (const line of [...firstLines, ...vmids.map((vmid) => `porqué ${vmid}`)]) await student.say(line)
+  for (const line of firstLines) await student.say(line)
+
+  const idleGuests = (await student.say('vm listar')).matchAll(/^(\d+)\t.+\t(?:detenida|congelada)/gm)
+  for (const [, vmid] of idleGuests) await student.say(`porqué ${vmid}`)
   await student.say('aprender reconectar')
 
   const pressed = new Set<string>()
@@ -34,32 +39,38 @@ export async function pressEverything(
   return { pressCount: pressed.size, grade: grade!, repairCount: repairs!.length }
 }
 
-async function pressNewOffers({ web }: Examinee, pressed: Set<string>): Promise<'nothing-left' | 'more-to-come'> {
-  const cards = await web.cards()
-  const countBefore = pressed.size
-
-  const isNew = (offer: string): boolean => {
-    if (pressed.has(offer) || endsTheNight.test(offer) || setsTheSpeed.test(offer)) return false
-    pressed.add(offer)
-    return true
-  }
-
-  for (const card of cards) {
-    for (const { id, line, plan } of card.message.actions ?? []) {
-      if (id === 'cancel' || !isNew(line ?? `${id} ${card.id}`)) continue
-
-      await web.post('actions', { messageId: card.id, actionId: id, plan })
-      await waitForAnswers(web)
-    }
-    for (const line of listChips(card).filter(isNew)) {
-      const id = await web.type(line)
-      await web.card((answer) => answer.id === id)
-    }
-  }
-
-  const isBusy = cards.some(({ message }) => message.state === 'queued' || message.state === 'running')
-  return pressed.size > countBefore || isBusy ? 'more-to-come' : 'nothing-left'
+interface Offer {
+  /** The command of a button or chip. Other buttons count once for each title, or a retry that fails would never end. */
+  key: string
+  press(): Promise<unknown>
 }
 
-/** A student's lines and clicks are handled in order, so the answer to this line comes after those to all clicks. */
-const waitForAnswers = (web: Examinee['web']): Promise<unknown> => web.say('aprender velocidad')
+function listOffers(card: ListedMessage, web: Examinee['web']): Offer[] {
+  const { title, actions = [] } = card.message
+  const buttons = actions
+    .filter(({ id }) => id !== 'cancel')
+    .map(({ id, line, plan }) => ({
+      key: line ?? `${id} ${title}`,
+      press: () => web.post('actions', { messageId: card.id, actionId: id, plan }),
+    }))
+  const chips = listChips(card).map((line) => ({ key: line, press: () => web.type(line) }))
+
+  return [...buttons, ...chips].filter(({ key }) => !endsTheNight.test(key) && !setsTheSpeed.test(key))
+}
+
+async function pressNewOffers({ web }: Examinee, pressed: Set<string>): Promise<'nothing-left' | 'more-to-come'> {
+  const cards = await web.cards()
+  const offersByKey = new Map(cards.flatMap((card) => listOffers(card, web)).map((offer) => [offer.key, offer]))
+  const newOffers = [...offersByKey.values()].filter(({ key }) => !pressed.has(key))
+
+  for (const { key, press } of newOffers.slice(0, pressesAtOnce)) {
+    pressed.add(key)
+    await press()
+  }
+
+  // A student's lines and clicks are handled in order, so the answer to this line comes after those to all presses.
+  if (newOffers.length > 0) await web.say('aprender velocidad')
+
+  const isBusy = cards.some(({ message }) => message.state === 'queued' || message.state === 'running')
+  return newOffers.length > 0 || isBusy ? 'more-to-come' : 'nothing-left'
+}
