@@ -2,7 +2,7 @@ import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBot } from '../../../../src/app/bot.ts'
-import { createVm, startVm, web1 } from '../../../../src/features/course/starting-steps.ts'
+import { createVm, startVm } from '../../../../src/features/course/starting-steps.ts'
 import { type RunningSim, startSim } from '../../../../src/simulator/sim.ts'
 import { until } from '../../../until.ts'
 import { asRealCluster, type CourseBot, startCourseBot } from './course-bot.ts'
@@ -174,6 +174,7 @@ test('the history begins after the starting state, and survives the stop of an u
   const registry = course.bot().registry!
   const seat = registry.seatOf('web:luis')!
   const readHistory = () => seat.use((lab) => lab.student.cluster.history())
+  const web1 = { vmid: 100, name: 'web1' }
   const steps = [createVm(web1, 'pve3'), startVm(web1, 'pve3')]
 
   await seat.use((lab) => lab.student.cluster.reset({ scenario: 'cluster', steps }))
