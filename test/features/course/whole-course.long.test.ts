@@ -2,15 +2,13 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ListedMessage } from '../../../src/core/message.ts'
 import { until } from '../../until.ts'
 import { type CourseBot, startCourseBot } from './classroom/course-bot.ts'
+import { buttonOf, commandsIn, reader } from './reader.ts'
 
 let course: CourseBot
 beforeAll(async () => {
   course = await startCourseBot()
 })
 afterAll(() => course.close())
-
-const commandsIn = (text = '') => [...text.matchAll(/`(\/pve [^`]+)`/g)].map(([, line]) => line!)
-const buttonOf = ({ message }: ListedMessage, label: string) => message.actions?.find((one) => one.label === label)
 
 const readers = [
   {
@@ -33,38 +31,17 @@ const readers = [
 
 describe.each(readers)('a student who knows only what the cards say ($language)', (words) => {
   // The browser is English in both cases, so Spanish has to follow from what is typed.
-  const student = () => course.student(`student-${words.language}`, 'en')
-  const press = (card: ListedMessage, label: string) => student().click(card, buttonOf(card, label)!.id)
+  const student = () => reader(course.student(`student-${words.language}`, 'en'))
+  const press = (card: ListedMessage, label: string) => student().press(card, label)
+  const listSteps = ({ message }: ListedMessage) => commandsIn(message.text!.match(/^\d\. .*/gm)?.join('\n'))
   let shown: ListedMessage
 
-  async function waitSimulatedSeconds(seconds: number) {
-    const { clock } = (await student().sim()).cluster
-    const endsAt = clock.now() + seconds
-    await until(() => clock.now() > endsAt, 'the student to wait')
-  }
-
-  async function type(line: string) {
-    ;(await student().sim()).cluster.clock.setSpeed(30)
-    let card = await student().say(line)
-    if (card.message.state === 'waiting') card = await student().click(card, 'confirm')
-    expect(card.message.error, line).toBeUndefined()
-    // A person takes some seconds to read the answer.
-    await waitSimulatedSeconds(15)
-  }
-
+  /** Follows the steps, and then the last hint until it has nothing more to type. */
   async function doTask(lesson: ListedMessage) {
-    const typed = commandsIn(lesson.message.text!.match(/^\d\. .*/gm)!.join('\n'))
-    for (const line of typed) await type(line)
-    let offer = lesson
-    while (buttonOf(offer, words.hint) && (await press(lesson, words.check)).message.state !== 'ok') {
-      offer = await press(offer, words.hint)
-      const [advice] = offer.message.text!.split('\n\n')
-      for (const line of commandsIn(advice).filter((one) => !typed.includes(one))) await type(line)
-    }
-    return until(async () => {
-      const checked = await press(lesson, words.check)
-      return checked.message.state === 'ok' ? checked : undefined
-    }, 'the check to pass')
+    await student().run(...listSteps(lesson))
+    await press(lesson, words.hint)
+    for (let round = 0; round < 3; round++) await student().run(...listSteps(await press(lesson, words.hint)))
+    return student().reachQuestion()
   }
 
   async function pass(lesson: ListedMessage) {
@@ -72,6 +49,7 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
     expect(untouched.state, untouched.title).toBe('warning')
     let card = await doTask(lesson)
     for (const letter of ['A', 'B', 'C']) if (buttonOf(card, letter)) card = await press(card, letter)
+    expect(card.message.text).toMatch(/```\n(?:qm|pct|pve\w+|ha-manager) .*Cli(?:ck|c)s: /s)
     return press(card, words.next)
   }
 
@@ -94,7 +72,7 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
 
   test('passes the optional lesson that the last card offers', { timeout: 180_000 }, async () => {
     const end = await pass(await student().say(commandsIn(shown.message.text)[0]!))
-    expect(commandsIn(end.message.text)).toEqual([])
+    expect(end.message.table!.rows.map(([, state]) => state!.at(0))).toEqual(Array(13).fill('✅'))
   })
 })
 

@@ -1,0 +1,53 @@
+import { expect } from 'vitest'
+import type { ListedMessage } from '../../../src/core/message.ts'
+import { until } from '../../until.ts'
+import type { CourseBot } from './classroom/course-bot.ts'
+
+export const commandsIn = (text = '') => [...text.matchAll(/`(\/pve [^`]+)`/g)].map(([, line]) => line!)
+
+export const buttonOf = ({ message }: ListedMessage, label: string) =>
+  message.actions?.find((one) => one.label === label)
+
+/** A student who has only the chat. The simulator is used for nothing but to wait less. */
+export function reader(student: ReturnType<CourseBot['student']>) {
+  async function waitSimulatedSeconds(seconds: number) {
+    const { clock } = (await student.sim()).cluster
+    const endsAt = clock.now() + seconds
+    await until(() => clock.now() > endsAt, 'the student to wait')
+  }
+
+  /** Types a line and confirms it. The answer may be a refusal. */
+  async function attempt(line: string) {
+    ;(await student.sim()).cluster.clock.setSpeed(30)
+    const card = await student.say(line)
+    const mayConfirm = card.message.actions?.some(({ id }) => id === 'confirm')
+    const answer = mayConfirm ? await student.click(card, 'confirm') : card
+
+    // A person takes some seconds to read the answer.
+    await waitSimulatedSeconds(15)
+    return answer
+  }
+
+  return {
+    ...student,
+    attempt,
+    waitSimulatedSeconds,
+    press: (card: ListedMessage, label: string) => student.click(card, buttonOf(card, label)!.id),
+    async run(...lines: string[]) {
+      for (const line of lines) expect((await attempt(line)).message.error, line).toBeUndefined()
+    },
+    /** Checks until the goal is met, and returns the question. */
+    async reachQuestion() {
+      let missing: string | undefined
+      return until(async () => {
+        const checked = await student.say('learn check')
+        missing = checked.message.text
+        return checked.message.state === 'ok' && checked
+      }, 'the check to pass').catch((cause) => {
+        throw new Error(`the check still says: ${missing}`, { cause })
+      })
+    },
+  }
+}
+
+export type Reader = ReturnType<typeof reader>
