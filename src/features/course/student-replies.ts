@@ -17,14 +17,16 @@ const studentReplies: readonly { pattern: RegExp; line: string }[] = [
   { pattern: /^(?:cortar?|desenchufar?) (?:(?:la )?(?:luz|energia) (?:de |a )?)?(\w+)$/i, line: 'aprender cortar $1' },
   { pattern: /^cortar? (?:la )?red (?:de |a )?(\w+)$/i, line: 'aprender cortar $1 network' },
   { pattern: /^(?:reconectar?|enchufar?) (\w+)$/i, line: 'aprender reconectar $1' },
+  { pattern: /^challenge$/i, line: 'learn challenge' },
+  { pattern: /^(?:reto|desafio)$/i, line: 'aprender reto' },
   { pattern: /^exam$/i, line: 'learn exam' },
   { pattern: /^examen$/i, line: 'aprender examen' },
   { pattern: /^hand in$/i, line: 'learn exam finish' },
   { pattern: /^entregar$/i, line: 'aprender examen entregar' },
   { pattern: /^progress$/i, line: 'learn progress' },
   { pattern: /^(?:progreso|como voy)$/i, line: 'aprender progreso' },
-  { pattern: /^(?:answer )?([abc])\)?$/i, line: 'learn answer $1' },
-  { pattern: /^(?:(?:es )?la|respuesta|responder) ([abc])$/i, line: 'aprender responder $1' },
+  { pattern: /^(?:answer )?([abcd])\)?$/i, line: 'learn answer $1' },
+  { pattern: /^(?:(?:es )?la|respuesta|responder) ([abcd])$/i, line: 'aprender responder $1' },
 ]
 
 const maxReplyLength = 60

@@ -55,7 +55,7 @@ export const solutions: Solution[] = [
     goal: /adecuado para (\w+),/,
     async solve(student, vm) {
       const checks = await Promise.all(nodes.map((node) => student.say(`nodo revisar ${node}`)))
-      const fit = nodes[checks.findIndex(({ message }) => !JSON.stringify(message).includes('USB'))]
+      const fit = nodes[checks.findIndex(({ message }) => !JSON.stringify(message).includes('(usb'))]
       await student.run(`vm migrar ${vm} ${fit}`, `nodo ajustar ${fit} repositorio:no-subscription`)
     },
     answer: '2 \\+ \\d+ \\+ ',

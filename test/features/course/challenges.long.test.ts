@@ -55,10 +55,10 @@ describe.concurrent('a student who takes every hint and sends every command that
     async (number) => {
       const student = await graduate(`copiona-${number}`)
       await student.say(`aprender reto ${number}`)
-      await student.say('aprender pista')
+      await student.attempt('aprender pista')
 
       for (let round = 0; round < 4; round++) {
-        const [solution] = (await student.say('aprender pista')).message.text!.split('\n\n')
+        const [solution] = (await student.attempt('aprender pista')).message.text!.split('\n\n')
         const lines = commandsIn(solution!.match(/^\d+\. .*/gm)?.join())
         if (lines.length === 0) break
         for (const line of lines) await student.attempt(line)
@@ -89,6 +89,13 @@ describe('one challenge', () => {
     const { text } = (await eva.say('aprender comprobar')).message
     expect(text).toContain('Una VM sigue apagada')
     expect(commandsIn(text)).toEqual([])
+  })
+
+  test('asks before a hint costs points', async () => {
+    const asked = await eva.say('no entiendo')
+    expect(JSON.stringify(asked.message.fields)).toContain('Cuesta 2 puntos')
+    await eva.click(asked, 'cancel')
+    expect(challenge().hintCount).toBe(0)
   })
 
   test('is not met by a stop, a migration and a start', async () => {
@@ -125,7 +132,7 @@ describe('one challenge', () => {
   test('grades only the first answer, and none that is meant for the guided question', async () => {
     const question = await eva.reachQuestion()
     expect((await eva.say('aprender responder b 1')).message.title).toContain('Aprobaste la lección 1')
-    expect((await eva.say('d')).message.error).toBeDefined()
+    expect((await eva.say('d')).message.error?.code).toBe('no-such-answer')
 
     const graded = await eva.press(question, findLetter(question, 'De los tres'))
     expect(graded.message.title).toBe('Reto 1: 5 de 10')

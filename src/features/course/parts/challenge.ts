@@ -8,7 +8,7 @@ import type { ChallengeResult, LessonView, Progress, Student } from '../classroo
 import { points } from '../grades.ts'
 import type { AnswerLetter, Lesson } from '../lesson.ts'
 import { parseMarkdown, toCardText } from '../lessons/markdown.ts'
-import { changeLab } from '../plans.ts'
+import { afterConfirmation, changeLab } from '../plans.ts'
 import {
   findOpenLesson,
   hasPassed,
@@ -107,44 +107,57 @@ function check({ asker: { language }, services }: PartContext): Plan {
   })
 }
 
-function hint({ asker: { language }, services }: PartContext): Plan {
+async function hint(context: PartContext): Promise<Plan> {
+  const {
+    asker: { language },
+    services,
+  } = context
   const student = requireStudent(services)
   const challenge = requireOpenChallenge(student)
   const { task, result } = challenge
+
+  const written = task.hints[result.hintCount]
+  if (!written || result.isGoalMet) return planSolution(challenge, context)
+
+  const texts = courseTexts[language]
+  const hintCount = result.hintCount + 1
+  const title = fill(texts.hintTitle, { number: hintCount, count: task.hints.length + 1 })
+  return afterConfirmation({
+    title,
+    warnings: [fill(texts.challenge.hintPrice, points)],
+    async act() {
+      const standing = describeStanding(await save(student, challenge, { hintCount }), language)
+      const text = `${toCardText(written[language])}\n\n${standing}`
+      return { title, state: 'info', text, actions: learnButtons(['check', 'hint'], language) }
+    },
+  })
+}
+
+/** The last hint. Its commands count when they are shown, because each can be typed in many other ways. */
+async function planSolution(challenge: Challenge, { asker: { language }, services }: PartContext): Promise<Plan> {
+  const student = requireStudent(services)
+  const { task, result } = challenge
   const texts = courseTexts[language]
 
-  const count = task.hints.length + 1
-  const hintCount = result.isGoalMet ? count : Math.min(result.hintCount + 1, count)
-  const title = fill(texts.hintTitle, { number: hintCount, count })
-  const toCard = (paragraphs: string[]): Answer => ({
+  const findings = await runCheck(task, student, services)
+  const hintCount = task.hints.length + 1
+  const title = fill(texts.hintTitle, { number: hintCount, count: hintCount })
+  const solution = describeSolution(findings, language)
+  const card: Answer = { title, state: 'info', text: solution, actions: learnButtons(['check'], language) }
+
+  const newLines = listCommands(findings)
+    .filter((line) => line !== 'learn reset')
+    .map((line) => normalizeLine(line, services.catalogue))
+    .filter((line) => !result.givenLines.includes(line))
+  if (result.isGoalMet || newLines.length === 0) return answer(card)
+
+  return afterConfirmation({
     title,
-    state: 'info',
-    text: paragraphs.join('\n\n'),
-    actions: learnButtons(hintCount < count ? ['check', 'hint'] : ['check'], language),
-  })
-
-  return changeLab(title, async () => {
-    const written = task.hints[hintCount - 1]
-    if (written) {
-      const paragraphs = [
-        toCardText(written[language]),
-        describeStanding(await save(student, challenge, { hintCount }), language),
-      ]
-      if (hintCount === task.hints.length) paragraphs.push(texts.challenge.nextHintGivesAway)
-      return toCard(paragraphs)
-    }
-
-    const findings = await runCheck(task, student, services)
-    const solution = describeSolution(findings, language)
-    const isFree = result.isGoalMet || findings.length === 0
-    if (isFree) return toCard([solution])
-
-    // The commands count when they are shown, because each can be typed in many other ways.
-    const shownLines = listCommands(findings).filter((line) => line !== 'learn reset')
-    const givenLines = [
-      ...new Set([...result.givenLines, ...shownLines.map((line) => normalizeLine(line, services.catalogue))]),
-    ]
-    return toCard([solution, describeStanding(await save(student, challenge, { hintCount, givenLines }), language)])
+    warnings: [fill(texts.challenge.solutionPrice, points)],
+    async act() {
+      const saved = await save(student, challenge, { hintCount, givenLines: [...result.givenLines, ...newLines] })
+      return { ...card, text: `${solution}\n\n${describeStanding(saved, language)}` }
+    },
   })
 }
 

@@ -80,13 +80,7 @@ proxmox:
       en: See which version of Proxmox VE a server has
       es: Ver qué versión de Proxmox VE tiene un servidor
     shell: pveversion -v
-    clicks:
-      - en: pve1
-        es: pve1
-      - en: Summary
-        es: Resumen
-      - en: Package versions
-        es: Versiones de los paquetes
+    clicks: [pve1, Summary, Package versions]
 
 challenge:
   draw:

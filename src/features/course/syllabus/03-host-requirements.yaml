@@ -81,11 +81,7 @@ proxmox:
       en: See the disks of a node
       es: Ver los discos de un nodo
     shell: pvesh get /nodes/pve3/disks/list
-    clicks:
-      - en: pve3
-        es: pve3
-      - en: Disks
-        es: Discos
+    clicks: [pve3, Disks]
 
 challenge:
   draw:

@@ -33,8 +33,8 @@ goal:
 steps:
   - en: 'See the failure for yourself. Pull the plug of pve1: `/pve learn cut pve1`'
     es: 'Mira la falla con tus propios ojos. Desenchufa pve1: `/pve aprender cortar pve1`'
-  - en: 'After ten seconds, ask why web1 is down and whether another node can take it: `/pve why web1`'
-    es: 'Tras diez segundos, pregunta por qué web1 está caída y si otro nodo puede tomarla: `/pve porqué web1`'
+  - en: 'After ten seconds try to save web1, with the button on the card of `/pve node recover pve1`. No node sees its disk.'
+    es: 'Tras diez segundos intenta salvar web1, con el botón de la tarjeta de `/pve nodo recuperar pve1`. Ningún nodo ve su disco.'
   - en: 'Give pve1 its power back, and wait until it is online: `/pve learn restore pve1`'
     es: 'Devuelve la energía a pve1 y espera a que esté en línea: `/pve aprender reconectar pve1`'
   - en: >-

@@ -87,11 +87,7 @@ proxmox:
       en: Watch HA during a failure
       es: Observar HA durante una falla
     shell: ha-manager status
-    clicks:
-      - en: Datacenter
-        es: Centro de datos
-      - en: HA
-        es: HA
+    clicks: [Datacenter, HA]
 
 challenge:
   draw:

@@ -97,11 +97,7 @@ proxmox:
       en: Count the votes
       es: Contar los votos
     shell: pvecm status
-    clicks:
-      - en: Datacenter
-        es: Centro de datos
-      - en: Summary
-        es: Resumen
+    clicks: [Datacenter, Summary]
 
 challenge:
   draw:
