@@ -65,6 +65,7 @@ export default defineCommand({
         lone: 'not in a cluster',
         manager: 'manager on {node}',
         managerOffline: 'its manager was on {node}, which is offline; another node takes over within 2 minutes',
+        managerWithoutQuorum: 'its manager was on {node}, which is offline; without quorum no other node takes over',
         noManager: 'no manager yet',
         services: '{count} guests',
         errors: 'in state "error": {sids}',
@@ -114,6 +115,8 @@ export default defineCommand({
         manager: 'gestor en {node}',
         managerOffline:
           'su gestor estaba en {node}, que está fuera de línea; otro nodo toma su lugar en menos de 2 minutos',
+        managerWithoutQuorum:
+          'su gestor estaba en {node}, que está fuera de línea; sin quórum ningún otro nodo toma su lugar',
         noManager: 'todavía sin gestor',
         services: '{count} guests',
         errors: 'en estado «error»: {sids}',
@@ -170,7 +173,7 @@ export default defineCommand({
     const counts = countGuests(guests, downNodes)
 
     const quorum = quorumLine(status, votes, device, texts)
-    const haSummary = haLine(ha, nodes, texts)
+    const haSummary = haLine(ha, nodes, quorum, texts)
     // Without quorum, a node answers with the last state of HA that it has seen.
     if (quorum.state === 'failed') haSummary.tone = 'unknown'
 

@@ -78,7 +78,7 @@ describe('a line for a Spanish reader', () => {
     const shared = `vm ct ha ceph cluster realm osd nic plan info quorum cdrom
       balloon base bus cidr cpu datastore dns failback fqdn fsname gateway guest guests host id ip iso local monhost mtu namespace
       pool portal root thinpool url vg vlan vmid vmids wakeonlan
-      a b c ad ldap ldaps ldap+starttls markdown json zfs failover bond broadcast active-backup balance-rr balance-xor balance-tlb
+      a b c d ad ldap ldaps ldap+starttls markdown json zfs failover bond broadcast active-backup balance-rr balance-xor balance-tlb
       balance-alb nfs cifs iscsi lvm lvmthin zfspool dir rbd cephfs pbs vztmpl snippets rootdir linux scsi virtio sata ide raw`
     const englishWords = [
       ...catalogue.entries.flatMap((entry) =>

@@ -143,7 +143,7 @@ export function quorumLine(
   return { name, value: describeQuorum(quorum, words), state, problem }
 }
 
-export function haLine(ha: HaEntry[] | undefined, nodes: readonly Node[], { say, words }: Texts): Line {
+export function haLine(ha: HaEntry[] | undefined, nodes: readonly Node[], quorum: Line, { say, words }: Texts): Line {
   const name = 'HA'
   if (!ha) return unknownLine(name, say('haUnknown'), words)
 
@@ -156,8 +156,9 @@ export function haLine(ha: HaEntry[] | undefined, nodes: readonly Node[], { say,
   const isOffline = nodes.some((node) => node.name === manager?.node && node.status === 'offline')
   const isStale = /old timestamp|dead/.test(manager?.status ?? '')
 
+  const offlineText = quorum.state === 'failed' ? 'managerWithoutQuorum' : 'managerOffline'
   const parts: string[] = []
-  if (manager) parts.push(say(isOffline ? 'managerOffline' : 'manager', { node: manager.node }))
+  if (manager) parts.push(say(isOffline ? offlineText : 'manager', { node: manager.node }))
   else parts.push(say('noManager'))
   if (manager && isStale && !isOffline) parts.push(manager.status)
   parts.push(say('services', { count: guests.length }))

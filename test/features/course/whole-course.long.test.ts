@@ -102,8 +102,9 @@ describe('other right ways, through the chat', () => {
   })
 
   test('lesson 6: the check asks the majority when the first node has lost its network', async () => {
-    await type('learn start 6', 'learn speed 20', 'vm migrate db1 pve3', 'vm start db1', 'learn cut pve1 network')
+    await type('learn start 6', 'learn speed 20', 'vm migrate db1 pve3', 'learn cut pve1 network')
     await luis().card(({ message }) => message.incident && message.title.includes('pve1'))
+    await type('vm start db1')
     await passes()
   })
 

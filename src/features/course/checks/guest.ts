@@ -112,11 +112,16 @@ async function judgeGuest(check: GuestCheck, guest: Guest, facts: LessonFacts): 
   if (check.node && !check.node.includes(node)) {
     findings.push(missing('misplaced', { name, node }, `vm migrate ${name} ${check.node[0]}`))
   }
-  return [...findings, ...checkState(check, guest), ...checkHistory(check, guest, facts)]
+  return [...findings, ...(await checkState(check, guest, facts)), ...checkHistory(check, guest, facts)]
 }
 
-function checkState({ state }: GuestCheck, { name, vmid, status, haState }: Guest): Finding[] {
-  if (state === undefined || state === status) return []
+async function checkState({ state }: GuestCheck, guest: Guest, { proxmox, signal }: LessonFacts): Promise<Finding[]> {
+  if (state === undefined) return []
+
+  // The list of a node calls a paused or frozen VM running.
+  const { status } = await proxmox.guestState(guest, { signal })
+  const { name, vmid, haState } = guest
+  if (state === status) return []
   if (state === 'stopped') return [missing('notStopped', { name }, `vm shutdown ${name}`)]
 
   const isHalted = status === 'paused' || status === 'io-error'

@@ -1,4 +1,4 @@
-/** The vocabulary of checks. docs/reference/lesson-files.md describes it for teachers. */
+/** The vocabulary of checks. docs/guide/lesson-files.md describes it for teachers. */
 import { z } from 'zod'
 import { leaf, map, wordList } from '../../blueprints/schema.ts'
 import { byFirstKey, listOf, nodeList, nodeName, oneOf, parseWith, plainText, refuse, text } from '../lessons/values.ts'
