@@ -9,7 +9,6 @@ import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
 import { barriers } from '../../../fixtures/readable.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
-import { until } from '../../../until.ts'
 import { solutions } from '../challenge-solutions.ts'
 
 const markup = '<img src=x onerror="document.title=1">'
@@ -56,6 +55,12 @@ async function type(page: Page, line: string, title: string | RegExp): Promise<L
   return findCard(page, title)
 }
 
+/** Types a command that starts a job about a guest, and waits for its success. */
+async function order(page: Page, line: string, guest: string): Promise<void> {
+  await type(page, line, guest)
+  await page.locator('.card.state-ok h2', { hasText: guest }).waitFor()
+}
+
 async function expectReadable(page: Page): Promise<void> {
   if (process.env.SHOTS)
     await page.screenshot({ path: `${process.env.SHOTS}/${Date.now()}-${page.viewportSize()!.width}.png` })
@@ -99,8 +104,8 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
       await expectReadable(page)
 
       await type(page, 'aprender velocidad 20', '×20')
-      await type(page, 'vm iniciar db1', /db1.*en ejecución/)
-      await type(page, 'vm migrar web1 pve2', /web1.* está en pve2|web1.*migr[óa]d?[ao]? a pve2/)
+      await order(page, 'vm iniciar db1', 'db1')
+      await order(page, 'vm migrar web1 pve2', 'web1')
       await (await type(page, 'listo', 'Tarea cumplida')).getByRole('button', { name: 'B', exact: true }).click()
       const passed = findCard(page, 'Aprobaste la lección 1')
       await passed.getByText(/qm migrate 100 pve2/).waitFor()
@@ -114,12 +119,11 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
       await expectReadable(page)
 
       await type(page, 'aprender velocidad 30', '×30')
-      await type(page, `vm migrar ${one} ${left}`, new RegExp(`${one}.*${left}`))
-      await type(page, `vm migrar ${two} ${right}`, new RegExp(`${two}.*${right}`))
+      await order(page, `vm migrar ${one} ${left}`, one!)
+      await order(page, `vm migrar ${two} ${right}`, two!)
       const { guests } = await (await page.request.get(`${running.web}/api/classroom/lab`)).json()
       const idle = guests.find(({ name }: { name: string }) => ![one, two, 'debian-12-template'].includes(name)).name
-      await type(page, `vm iniciar ${idle}`, new RegExp(`${idle}.*en ejecución`))
-      await until(async () => (await page.locator('.card.state-running, .card.state-queued').count()) === 0, 'the jobs')
+      await order(page, `vm iniciar ${idle}`, idle)
 
       const question = await type(page, 'listo', 'Meta cumplida')
       const letter = /^(\w)\) Solo de/m.exec(await question.locator('.text').innerText())![1]!
@@ -133,7 +137,7 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
     const page = await enter(screen, 'Examen')
     await (await type(page, 'examen', 'Empezar el examen')).getByRole('button', { name: 'Confirmar' }).click()
     const exam = findCard(page, 'Examen: una noche de guardia')
-    const [, vm] = /sin bloqueos: (\w+)/.exec((await exam.locator('.text').textContent())!)!
+    const [, vm] = /sin bloqueos: (\w+)/.exec((await exam.locator('.text').first().textContent())!)!
     await expectReadable(page)
     await type(page, `aprender reportar congelada ${vm}`, /[Rr]eporte/)
 

@@ -63,3 +63,8 @@ test('nodes that are off when a lesson begins are an incident', async () => {
   await student.card(({ message }) => message.title.startsWith('Nodo pve3 fuera de línea'))
   expect(await read('status')).toContain('Nodo pve3 fuera de línea')
 })
+
+test('without quorum status promises no new manager for HA', async () => {
+  const { read } = await openLesson('dora', 12)
+  expect(await read('status')).toContain('sin quórum ningún otro nodo toma su lugar')
+})
