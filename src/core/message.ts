@@ -24,7 +24,7 @@ export interface Message {
   thread?: string
   job?: string
   incident?: string
-  /** The number of the lesson whose text this is. A page that shows the lesson next to the chat does not repeat it. */
+  /** The number of the lesson whose text this is; 0 for the exam. A page that shows the lesson next to the chat does not repeat it. */
   lesson?: number
   event?: { kind: string; cluster: string } & Record<string, unknown>
   error?: MessageError

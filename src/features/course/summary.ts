@@ -25,7 +25,7 @@ export function lessonsTable(progress: Progress, lessons: readonly Lesson[], lan
 export function listTotals(progress: Progress, lessons: readonly Lesson[], language: Language): Field[] {
   const texts = courseTexts[language].summary
   const marks = Object.values(progress.results).map(markLesson)
-  const outOfTen = (grade: number): string => `${grade.toLocaleString(language)}/10`
+  const outOfTen = (grade: number): string => `${grade}/10`
   const examGrade = markExam(progress)?.grade
 
   return [

@@ -144,6 +144,6 @@ describe('one challenge', () => {
   test('is followed by a summary that names the challenges still to do, and the exam', async () => {
     const { text, fields } = (await eva.say('aprender siguiente')).message
     expect(commandsIn(text)).toEqual(['/pve aprender reto 2', '/pve aprender examen'])
-    expect(fields![0]).toMatchObject({ name: 'Promedio de los retos', value: '0,4/10' })
+    expect(fields![0]).toMatchObject({ name: 'Promedio de los retos', value: '0.4/10' })
   })
 })

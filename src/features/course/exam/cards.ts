@@ -73,6 +73,7 @@ export function examCard(progress: Progress, language: Language): Answer {
     state: 'info',
     text: `${describeShop(night, language)}\n\n${describeWork(language)}`,
     actions: examButtons(['sheet', 'finish'], language),
+    lesson: 0,
   }
 }
 

@@ -1,9 +1,9 @@
 /** The steps of an exam that cannot be taken back. Each waits for a confirmation. */
-import { type ActPlan, type Answer, act, answer, type Plan } from '../../../core/command.ts'
+import { type Answer, answer, type Plan } from '../../../core/command.ts'
 import { fill } from '../../../core/language.ts'
 import type { Student } from '../classroom/student.ts'
 import type { PartContext } from '../parts/part.ts'
-import { changeLab } from '../plans.ts'
+import { afterConfirmation, changeLab } from '../plans.ts'
 import { requireStudent } from '../progress.ts'
 import { newSeed } from '../seeded.ts'
 import { type ExamAttempt, isHandedIn, saveAttempt } from './attempt.ts'
@@ -13,9 +13,6 @@ import { inspectShop, listInterruptions } from './inspect.ts'
 import { describeFault, drawNight, faultCount, startingStateOf } from './night.ts'
 import { resultCard } from './result-card.ts'
 import { examTexts } from './texts.ts'
-
-const afterConfirmation = (plan: Pick<ActPlan, 'title' | 'warnings' | 'act'> & Partial<Pick<ActPlan, 'shows'>>): Plan =>
-  act({ shows: [], explain: { shell: [], clicks: [] }, risk: 'endangers', ...plan })
 
 /** Replaces the student's cluster with a night on call. The open lesson and all results stay. */
 export async function startExam(student: Student, seed: number): Promise<void> {

@@ -72,7 +72,7 @@ export function planLesson(lesson: Lesson, { asker: { identity, language }, serv
 /** A teacher's lessons follow the optional one, so their numbers are beyond the count. */
 function describeTitle(lesson: Lesson, lessons: readonly Lesson[], language: Language): string {
   const texts = courseTexts[language]
-  const count = listRequired(lessons).filter(({ isBuiltIn }) => isBuiltIn).length
+  const count = listRequired(lessons).length
   const values = { number: lessonNumber(lesson, lessons), count, title: lesson.title[language] }
 
   if (lesson.isOptional) return fill(texts.optionalTitle, values)

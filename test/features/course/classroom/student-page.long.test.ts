@@ -62,8 +62,6 @@ async function order(page: Page, line: string, guest: string): Promise<void> {
 }
 
 async function expectReadable(page: Page): Promise<void> {
-  if (process.env.SHOTS)
-    await page.screenshot({ path: `${process.env.SHOTS}/${Date.now()}-${page.viewportSize()!.width}.png` })
   expect(await barriers(page)).toEqual([])
   expect(await page.evaluate('document.body.scrollWidth')).toBe(page.viewportSize()!.width)
 }
@@ -139,7 +137,7 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
     const exam = findCard(page, 'Examen: una noche de guardia')
     const [, vm] = /sin bloqueos: (\w+)/.exec((await exam.locator('.text').first().textContent())!)!
     await expectReadable(page)
-    await type(page, `aprender reportar congelada ${vm}`, /[Rr]eporte/)
+    await type(page, `aprender reportar congelada ${vm}`, 'Anotado')
 
     await page.reload()
     await show(page, 'Lección')

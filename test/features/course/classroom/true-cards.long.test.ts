@@ -65,6 +65,10 @@ test('nodes that are off when a lesson begins are an incident', async () => {
 })
 
 test('without quorum status promises no new manager for HA', async () => {
-  const { read } = await openLesson('dora', 12)
+  const { read } = await openLesson('dora', 11)
+  const [, manager] = /gestor en (pve\d)/.exec(await read('status'))!
+  await read(`learn cut ${manager}`)
+  await read(`learn cut ${manager === 'pve3' ? 'pve2' : 'pve3'}`)
+  await until(async () => (await read('status')).includes('Sin quórum: 1 de 3'), 'the loss of quorum')
   expect(await read('status')).toContain('sin quórum ningún otro nodo toma su lugar')
 })
