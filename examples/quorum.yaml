@@ -167,7 +167,7 @@ drills:
   remind: off                               # weekly: post what is overdue
 
 # The course: each student gets a simulated cluster and needs no role. Admins are teachers too. docs/guide/teaching.md
-# classroom: { students: ["slack:group:S2"], teachers: [ana], size: 30 }
+# classroom: { students: ["slack:group:S2"], teachers: [ana], size: 30, lessons: ./lessons }
 
 # The folder with the files that `blueprint plan NAME` reads: docs/guide/blueprints.md
 # blueprints: ./blueprints

@@ -55,7 +55,9 @@ export function exampleLine({ command, path, file }: Entry): string {
 export function startDispatch() {
   const reached = new Refused('reached')
   const touch = () => Promise.reject(reached)
-  const proxmox = new Proxy({} as ProxmoxPort, { get: () => touch })
+  const proxmox = new Proxy({} as ProxmoxPort, {
+    get: (_own, name) => (name === 'nodeReadWithoutQuorum' ? undefined : touch),
+  })
   const cards = new Map<string, Card>()
   const pendingOrders = new Map<string, PendingOrder>()
   const audited: AuditEntry[] = []

@@ -114,6 +114,11 @@ describe('a lesson file', () => {
     expect(faults[0]).toMatchObject({ path: 'challenge.start.blueprint.guests[0].name' })
   })
 
+  test.each(['Un día 👩‍💻', '«Vuelta»'])('may have the title %s', (title) => {
+    const { lessons } = read({ 'a.yaml': example.replace(/^title: .*/m, `title: ${title}`) })
+    expect(lessons[0]!.title.es).toBe(title)
+  })
+
   test('needs exactly one right answer', () => {
     const { faults } = read({ 'a.yaml': example.replace('right: true', 'right: false') })
     expect(faults).toMatchObject([{ path: 'question.answers', says: { en: expect.stringContaining('exactly one') } }])
@@ -162,6 +167,11 @@ describe('a lesson file', () => {
 })
 
 describe('the Markdown of a lesson', () => {
+  test.each(['>', '- ', '1. '])('stays as written with a thousand levels of %j', (marker) => {
+    const markdown = `${marker.repeat(1000)}a`
+    expect(toCardText(markdown)).toBe(markdown)
+  })
+
   test.each([
     ['one\ntwo\n\nthree', 'one two\n\nthree'],
     ['# Plan\n\n**Never** stop *it*: `qm stop 100`', 'Plan\n\nNever stop it: `qm stop 100`'],

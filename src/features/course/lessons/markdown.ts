@@ -9,9 +9,16 @@ const maxKeptTexts = 2000
 export function parseMarkdown(markdown: string): TextNode[] {
   if (nodesByMarkdown.size > maxKeptTexts) nodesByMarkdown.clear()
 
-  const nodes = nodesByMarkdown.get(markdown) ?? convertAll(Lexer.lex(markdown))
+  const nodes = nodesByMarkdown.get(markdown) ?? convertText(markdown)
   nodesByMarkdown.set(markdown, nodes)
   return nodes
+}
+
+/** The lexer calls itself for each level of a quote or a list, so hundreds of levels would exhaust the stack. */
+const manyLevels = /(?:>[ \t]*|(?:[-*+]|\d{1,9}[.)])[ \t]+){20}/
+
+function convertText(markdown: string): TextNode[] {
+  return manyLevels.test(markdown) ? [{ tag: 'p', children: [markdown] }] : convertAll(Lexer.lex(markdown))
 }
 
 const convertAll = (tokens: readonly Token[]): TextNode[] => tokens.flatMap((token) => convert(token as MarkedToken))

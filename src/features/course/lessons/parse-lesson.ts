@@ -32,12 +32,13 @@ export type ParsedLesson = { lesson: Lesson; trials: StartTrial[] } | { faults: 
 
 type Identity = Pick<Lesson, 'id' | 'isBuiltIn'>
 
-/** People put curly quotes into prose on purpose. */
+/** People put curly quotes into prose on purpose, and emoji have invisible characters. */
+const allowedInProse: readonly string[] = ['curly-quotes', 'invisible-character', 'no-break-space']
 const proseKey = /(?:^|\.)(?:title|explanation|goal|steps|hints|text|feedback|says|clicks)\b/
 
 export function parseLesson(text: string, identity: Identity): ParsedLesson {
   const { source, faults: yamlFaults } = readYaml(text)
-  const syntaxFaults = yamlFaults.filter(({ code, path }) => !(code === 'curly-quotes' && proseKey.test(path)))
+  const syntaxFaults = yamlFaults.filter(({ code, path }) => !(allowedInProse.includes(code) && proseKey.test(path)))
   if (!source || syntaxFaults.length > 0) return { faults: syntaxFaults.map(toLessonFault) }
 
   const reader = new FileReader(source)
