@@ -220,7 +220,7 @@ describe('three lone hosts', () => {
 
   test.each([
     ['first: pve1, link1: 10.9.0.0/16', 'pve1 has no address in 10.9.0.0/16 for link1'],
-    ['first: pve2', 'the endpoints in quorum.yaml lead to pve1, not to pve2'],
+    ['first: pve2', 'Quorum is connected to pve1, not to pve2'],
   ])('%s: is not possible, and why', async (more, why) => {
     const { rows } = await planOf(cluster(more), lone)
     expect(rows[0]).toEqual([expect.any(String), 'not possible', expect.stringContaining(why)])

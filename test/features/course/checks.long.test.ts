@@ -6,7 +6,8 @@ import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
 import { formCluster } from '../../../src/simulator/hosts.ts'
 import { openTask } from './lesson-cluster.ts'
 
-const open = (id: string) => openTask(readBuiltInLessons().find((lesson) => lesson.id === id)!.guided)
+const open = (id: string, askedNodeIndex = 0) =>
+  openTask(readBuiltInLessons().find((lesson) => lesson.id === id)!.guided, askedNodeIndex)
 
 const web1 = { vmid: 100, name: 'web1' }
 const db1 = { vmid: 101, name: 'db1' }
@@ -193,7 +194,7 @@ test('the HA group may have any name and order, and the drive may hold a shared 
 })
 
 test('only failures count that moved web1, and a network cut is a crash too', async () => {
-  const { after } = await open('shutdown-and-crash')
+  const { after } = await open('shutdown-and-crash', 1)
   const shutDown = (node: string) => [call('POST', `/nodes/${node}/status`, { command: 'shutdown' }), wait(300)]
   expect(await after(...shutDown('pve3'), restore('pve3'), wait(100))).toMatch(/after a shutdown.*from a crash/s)
   expect(await after(...shutDown('pve1'), restore('pve1'), wait(300))).toMatch(/^web1 has not yet been recovered/)
