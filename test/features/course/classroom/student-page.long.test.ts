@@ -95,7 +95,7 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
     '$width px wide shows a lesson once, with its picture, and grades its challenge',
     async (screen) => {
       const page = await enter(screen, 'Lección')
-      const lesson = await type(page, 'aprender empezar', 'Lección 1 de 12')
+      const lesson = await type(page, 'aprender empezar', 'Lección 1 de 13')
       await page.locator('.panel h2', { hasText: 'Por qué converger' }).waitFor({ state: 'attached' })
       expect(await page.getByText('Una tienda pequeña').filter({ visible: true }).count()).toBe(1)
       expect(await lesson.getByRole('img', { name: /web1/ }).isVisible()).toBe(true)
