@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
 import { answerLetters, maxLessons } from '../../src/features/course/lesson.ts'
 import { planChallengeAnswer } from '../../src/features/course/parts/challenge.ts'
 import { planGuidedAnswer } from '../../src/features/course/parts/guided.ts'
@@ -40,11 +41,12 @@ export default defineCommand({
   plan(context) {
     const { args, services } = context
     const student = requireStudent(services)
-    const lesson = requireLesson(student, args.lesson)
 
     // The buttons of guided questions name only their lesson, and must never use up the one try of a challenge.
     const defaultPart = args.lesson === undefined ? student.progress().part : 'guided'
+    if (defaultPart === 'exam') throw new Refused('no-question')
+
     const planAnswer = (args.part ?? defaultPart) === 'challenge' ? planChallengeAnswer : planGuidedAnswer
-    return planAnswer(lesson, args.letter, context)
+    return planAnswer(requireLesson(student, args.lesson), args.letter, context)
   },
 })

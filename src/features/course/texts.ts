@@ -176,6 +176,7 @@ export const lessonErrorsEn = {
     says: 'You have answered the question of challenge {number}, and only the first answer counts.',
     hint: 'learn progress',
   },
+  'no-question': { says: 'The exam has no question with letters. You report its faults.', hint: 'learn exam' },
   'no-challenge': { says: 'Lesson {number} has no challenge.', hint: 'learn next' },
   'guided-part-first': {
     says: 'The challenge of lesson {number} comes after its guided part.',
@@ -207,6 +208,7 @@ export const lessonErrorsEs: Same<typeof lessonErrorsEn> = {
     says: 'Ya respondiste la pregunta del reto {number}, y solo cuenta la primera respuesta.',
     hint: 'aprender progreso',
   },
+  'no-question': { says: 'El examen no tiene preguntas con letras. Sus fallas se reportan.', hint: 'aprender examen' },
   'no-challenge': { says: 'La lección {number} no tiene reto.', hint: 'aprender siguiente' },
   'guided-part-first': {
     says: 'El reto de la lección {number} viene después de su parte guiada.',

@@ -147,3 +147,12 @@ describe('one challenge', () => {
     expect(fields![0]).toMatchObject({ name: 'Promedio de los retos', value: '0.4/10' })
   })
 })
+
+test('an open exam keeps its cluster, and takes no letter for an answer', async () => {
+  const student = await graduate('guardia')
+  await student.run('aprender examen')
+  for (const line of ['aprender empezar 2', 'aprender siguiente', 'aprender reto 1']) {
+    expect((await student.say(line)).message.error?.code, line).toBe('exam-is-open')
+  }
+  expect((await student.say('b')).message.error?.code).toBe('no-question')
+})
