@@ -1,6 +1,5 @@
 import type { Explanation } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
-import type { Services } from '../../core/services.ts'
 import type { Proxmox, Resources } from '../../proxmox/port.ts'
 import type { Check } from './checks/schema.ts'
 import type { StartingState } from './classroom/starting-state.ts'
@@ -65,6 +64,5 @@ export interface LessonFacts extends Resources {
   history: readonly ClusterHappening[]
   progress: Progress
   proxmox: Proxmox
-  services: Pick<Services, 'drills' | 'incidents'>
   signal: AbortSignal
 }

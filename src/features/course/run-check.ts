@@ -15,10 +15,10 @@ const timeoutMs = 8000
 export const isDisconnected = ({ power, network }: NodeSwitches): boolean => power === 'off' || network === 'cut'
 
 /** What is missing from the goal of a task on the student's cluster. A cluster that does not answer is a finding too. */
-export async function runCheck(task: Task, student: Student, services: LessonFacts['services']): Promise<Finding[]> {
+export async function runCheck(task: Task, student: Student): Promise<Finding[]> {
   const signal = AbortSignal.timeout(timeoutMs)
   try {
-    const facts = await readFacts(student, services, signal)
+    const facts = await readFacts(student, signal)
     const findings: Finding[] = []
     for (const check of task.checks) findings.push(...reword(await judge(check, facts, task), check))
     return findings
@@ -63,11 +63,7 @@ function reword(findings: Finding[], { says, solution }: Check): Finding[] {
 }
 
 /** Proxmox's list of resources is up to ten seconds old, and students check right after a change. So the nodes are asked. */
-export async function readFacts(
-  student: Student,
-  services: LessonFacts['services'],
-  signal: AbortSignal,
-): Promise<LessonFacts> {
+export async function readFacts(student: Student, signal: AbortSignal): Promise<LessonFacts> {
   const proxmox = student.cluster.proxmox()
   const avoid = student.cluster
     .nodes()
@@ -89,5 +85,5 @@ export async function readFacts(
     return { ...guest, name: current?.name || guest.name, status: current?.status ?? 'unknown' }
   })
   const history = student.cluster.history()
-  return { ...resources, guests, onlineNodes, history, progress: student.progress(), proxmox, services, signal }
+  return { ...resources, guests, onlineNodes, history, progress: student.progress(), proxmox, signal }
 }

@@ -4,7 +4,7 @@ import { runStep } from '../../../src/app/classroom/run-step.ts'
 import { startSimulation } from '../../../src/app/classroom/simulation.ts'
 import type { StartingStep } from '../../../src/features/course/classroom/starting-state.ts'
 import type { Progress, Student } from '../../../src/features/course/classroom/student.ts'
-import type { LessonFacts, Task } from '../../../src/features/course/lesson.ts'
+import type { Task } from '../../../src/features/course/lesson.ts'
 import { runCheck } from '../../../src/features/course/run-check.ts'
 import { waitForStatistics } from '../../../src/features/course/starting-steps.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
@@ -29,7 +29,7 @@ export async function openTask(task: Task, askedNodeIndex = 0) {
     progress: () => progress,
     cluster: { proxmox: () => proxmox, nodes: () => sim.cluster.nodes, history: () => readHistory(sim.cluster) },
   } as unknown as Student
-  const check = () => runCheck(task, student, {} as LessonFacts['services'])
+  const check = () => runCheck(task, student)
 
   async function after(...steps: StartingStep[]) {
     for (const step of [...steps, waitForStatistics]) await runStep(sim.cluster, step)

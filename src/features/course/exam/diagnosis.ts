@@ -94,6 +94,6 @@ export function judgeDiagnosis({ faults, services }: Night, diagnosis: Diagnosis
   const service = services.find(({ name }) => name === diagnosis.subject)
   if (!outage || !service || diagnosis.cause !== 'stopped') return 'wrong'
 
-  const wasTakenDown = outage.strikes === 'two-nodes' || outage.subjects.includes(service.node)
+  const wasTakenDown = outage.affects === 'two-nodes' || outage.subjects.includes(service.node)
   return wasTakenDown ? 'consequence' : 'wrong'
 }

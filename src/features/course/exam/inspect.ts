@@ -26,7 +26,6 @@ interface ExamFacts extends LessonFacts {
   rules: HaRule[]
   sections: StorageConfig[]
   tasks: Task[]
-  history: readonly ClusterHappening[]
 }
 
 const timeoutMs = 8000
@@ -88,7 +87,7 @@ const listProblemsWithoutNodes = ({ services }: Shop): Problem[] => [
 ]
 
 async function readExamFacts(student: Student, services: Services, signal: AbortSignal): Promise<ExamFacts> {
-  const facts = await readFacts(student, services, signal)
+  const facts = await readFacts(student, signal)
   const { proxmox, onlineNodes } = facts
 
   const options = { signal, avoid: nodeNames.filter((node) => !onlineNodes.includes(node)) }
@@ -100,7 +99,7 @@ async function readExamFacts(student: Student, services: Services, signal: Abort
   ])
 
   const volumes = services.volumes(practiceCluster)
-  return { ...facts, volumes, options, managed, rules, sections, tasks, history: student.cluster.history() }
+  return { ...facts, volumes, options, managed, rules, sections, tasks }
 }
 
 async function inspectNodes({ hasCeph }: Shop, { proxmox, onlineNodes, options }: ExamFacts): Promise<Problem[]> {

@@ -33,21 +33,21 @@ export interface Night extends Shop {
   faults: Fault[]
 }
 
-export const losesNodes = ({ strikes }: FaultRecipe): boolean => strikes === 'node' || strikes === 'two-nodes'
+export const losesNodes = ({ affects }: FaultRecipe): boolean => affects === 'node' || affects === 'two-nodes'
 
-const strikesService = ({ strikes }: FaultRecipe): boolean =>
-  strikes === 'critical-service' || strikes === 'other-service'
+const affectsService = ({ affects }: FaultRecipe): boolean =>
+  affects === 'critical-service' || affects === 'other-service'
 
-const isInServerRoom = (recipe: FaultRecipe): boolean => losesNodes(recipe) || recipe.strikes === 'ceph-disk'
+const isInServerRoom = (recipe: FaultRecipe): boolean => losesNodes(recipe) || recipe.affects === 'ceph-disk'
 
 /** Whether one of the two faults would hide or repair the other. */
 function areInConflict(a: FaultRecipe, b: FaultRecipe): boolean {
   if (isInServerRoom(a) && isInServerRoom(b)) return true
-  if (a.strikes === 'backup-storage' && b.strikes === 'backup-storage') return true
+  if (a.affects === 'backup-storage' && b.affects === 'backup-storage') return true
 
   // Without quorum, the watchdog restarts the node that is left.
   const pair = [a, b]
-  return pair.some(({ strikes }) => strikes === 'two-nodes') && pair.some(({ endsWithRestart }) => endsWithRestart)
+  return pair.some(({ affects }) => affects === 'two-nodes') && pair.some(({ endsWithRestart }) => endsWithRestart)
 }
 
 function drawKinds(seed: number): FaultKind[] {
@@ -60,6 +60,7 @@ function drawKinds(seed: number): FaultKind[] {
 
 export function drawNight(seed: number, kinds: readonly FaultKind[] = drawKinds(seed)): Night {
   const services = drawServices(seed)
+  // The labels are hashed with the seed, so other words would give every stored attempt another night.
   const nodes = shuffle(nodeNames, seed, 'struck nodes')
   const candidates = shuffle(services, seed, 'struck services')
   const critical = candidates.filter(({ isCritical }) => isCritical)
@@ -67,16 +68,16 @@ export function drawNight(seed: number, kinds: readonly FaultKind[] = drawKinds(
 
   const faults = kinds.map((kind, index): Fault => {
     const recipe = recipes[kind]
-    const service = recipe.strikes === 'critical-service' ? critical[index]! : others[index]!
-    const target = { service, nodes: nodes.slice(0, recipe.strikes === 'two-nodes' ? 2 : 1).sort() }
+    const service = recipe.affects === 'critical-service' ? critical[index]! : others[index]!
+    const target = { service, nodes: nodes.slice(0, recipe.affects === 'two-nodes' ? 2 : 1).sort() }
     return { ...recipe, kind, target, subjects: listSubjects(recipe, target) }
   })
   faults.sort((a, b) => Number(losesNodes(a)) - Number(losesNodes(b)))
 
-  // A lost node would hide the faults of its guests, so those live on the node that no fault strikes.
+  // A lost node would hide the faults of its guests, so those live on the node that no fault affects.
   const lostNodes = faults.find(losesNodes)?.target.nodes ?? []
-  const struckServices: Service[] = faults.filter(strikesService).map(({ target }) => target.service)
-  for (const service of struckServices) {
+  const affectedServices: Service[] = faults.filter(affectsService).map(({ target }) => target.service)
+  for (const service of affectedServices) {
     if (lostNodes.includes(service.node)) service.node = nodes.at(-1)!
   }
 
@@ -85,8 +86,8 @@ export function drawNight(seed: number, kinds: readonly FaultKind[] = drawKinds(
 }
 
 function listSubjects(recipe: FaultRecipe, { service, nodes }: Target): readonly string[] {
-  if (strikesService(recipe)) return [service.name]
-  return recipe.strikes === 'backup-storage' ? [backupStorage] : nodes
+  if (affectsService(recipe)) return [service.name]
+  return recipe.affects === 'backup-storage' ? [backupStorage] : nodes
 }
 
 /** HA has acted on the settings before a node fails, and has fenced that node before the student arrives. */

@@ -99,7 +99,7 @@ function check({ asker: { language }, services }: PartContext): Plan {
   if (waitsForAnswer) return answer(challengeQuestionCard(challenge, language))
 
   return changeLab(fill(texts.checkTitle, { number }), async () => {
-    const findings = await runCheck(task, student, services)
+    const findings = await runCheck(task, student)
     if (findings.length > 0) return notDoneCard(fill(texts.challenge.notYet, { number }), findings, services, language)
 
     if (result.firstAnswer !== undefined) return gradeCard(challenge, [texts.challenge.practiceDone], language)
@@ -139,7 +139,7 @@ async function planSolution(challenge: Challenge, { asker: { language }, service
   const { task, result } = challenge
   const texts = courseTexts[language]
 
-  const findings = await runCheck(task, student, services)
+  const findings = await runCheck(task, student)
   const hintCount = task.hints.length + 1
   const title = fill(texts.hintTitle, { number: hintCount, count: hintCount })
   const solution = describeSolution(findings, language)

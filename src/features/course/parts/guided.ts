@@ -107,7 +107,7 @@ function check({ asker: { language }, services }: PartContext): Plan {
   const number = lessonNumber(lesson, student.lessons)
 
   return changeLab(fill(texts.checkTitle, { number }), async () => {
-    const findings = await runCheck(lesson.guided, student, services)
+    const findings = await runCheck(lesson.guided, student)
     const checkCount = resultOf(student.progress(), lesson).checkCount + 1
     await saveResult(student, lesson, { checkCount, isTaskDone: findings.length === 0 })
 
@@ -137,7 +137,7 @@ function hint({ asker: { language }, services }: PartContext): Plan {
       }
     }
 
-    const text = describeSolution(await runCheck(lesson.guided, student, services), language)
+    const text = describeSolution(await runCheck(lesson.guided, student), language)
     return { title, state: 'info', text, actions: learnButtons(['check'], language) }
   })
 }

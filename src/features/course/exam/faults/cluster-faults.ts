@@ -5,7 +5,7 @@ import type { FaultRecipe } from './fault.ts'
 
 export const clusterFaults = {
   'power-cut': {
-    strikes: 'node',
+    affects: 'node',
     causes: ['offline'],
     symptoms: ['offline'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-power', node })),
@@ -26,7 +26,7 @@ export const clusterFaults = {
     },
   },
   'cut-cable': {
-    strikes: 'node',
+    affects: 'node',
     causes: ['offline', 'unplugged'],
     symptoms: ['offline'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-network', node })),
@@ -46,7 +46,7 @@ export const clusterFaults = {
     },
   },
   'lost-quorum': {
-    strikes: 'two-nodes',
+    affects: 'two-nodes',
     causes: ['quorum', 'offline'],
     symptoms: ['offline'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-power', node })),
@@ -67,7 +67,7 @@ export const clusterFaults = {
     },
   },
   'pulled-disk': {
-    strikes: 'ceph-disk',
+    affects: 'ceph-disk',
     causes: ['ceph-disk'],
     symptoms: ['osd-down'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-disk', node })),
@@ -87,7 +87,7 @@ export const clusterFaults = {
     },
   },
   'full-storage': {
-    strikes: 'backup-storage',
+    affects: 'backup-storage',
     hiddenBy: ['storage-off'],
     causes: ['full'],
     symptoms: ['storage-full'],
@@ -109,7 +109,7 @@ export const clusterFaults = {
     },
   },
   'disabled-storage': {
-    strikes: 'backup-storage',
+    affects: 'backup-storage',
     causes: ['disabled', 'offline'],
     symptoms: ['storage-off'],
     steps: () => [call('PUT', `/storage/${backupStorage}`, { disable: 1 })],

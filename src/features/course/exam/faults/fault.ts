@@ -4,7 +4,7 @@ import type { Cause } from '../diagnosis.ts'
 import type { ProblemKind } from '../problem.ts'
 import type { Service } from '../shop.ts'
 
-/** What the seed has drawn for a fault. Each fault uses the part that it strikes. */
+/** What the seed has drawn for a fault. Each fault uses the part that it affects. */
 export interface Target {
   service: Service
   /** One node, or two for a lost quorum. */
@@ -13,7 +13,7 @@ export interface Target {
 
 /** One kind of thing that goes wrong during the night. */
 export interface FaultRecipe {
-  strikes: 'critical-service' | 'other-service' | 'node' | 'two-nodes' | 'ceph-disk' | 'backup-storage'
+  affects: 'critical-service' | 'other-service' | 'node' | 'two-nodes' | 'ceph-disk' | 'backup-storage'
   /** It is a state of a running process or node, which a restart of the node would end or hide. */
   endsWithRestart?: true
   /** The causes that count as its diagnosis. The result names the first. */

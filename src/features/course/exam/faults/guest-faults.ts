@@ -9,7 +9,7 @@ const configure = ({ vmid, node }: Service, settings: ApiCall['params']): ApiCal
 
 export const guestFaults = {
   crashed: {
-    strikes: 'other-service',
+    affects: 'other-service',
     endsWithRestart: true,
     causes: ['stopped'],
     symptoms: ['down', 'stopped'],
@@ -29,7 +29,7 @@ export const guestFaults = {
     },
   },
   frozen: {
-    strikes: 'other-service',
+    affects: 'other-service',
     endsWithRestart: true,
     sideEffects: ['interrupted'],
     causes: ['frozen'],
@@ -51,7 +51,7 @@ export const guestFaults = {
     },
   },
   'leftover-lock': {
-    strikes: 'other-service',
+    affects: 'other-service',
     endsWithRestart: true,
     causes: ['locked'],
     symptoms: ['locked'],
@@ -71,7 +71,7 @@ export const guestFaults = {
     },
   },
   'unplugged-nic': {
-    strikes: 'other-service',
+    affects: 'other-service',
     causes: ['unplugged'],
     symptoms: ['unplugged'],
     steps: ({ service }) => [configure(service, { net0: 'virtio,bridge=vmbr0,link_down=1' })],

@@ -17,7 +17,7 @@ function insertLocalIso({ vmid, node }: Service): StartingStep[] {
 
 export const haFaults = {
   'local-iso': {
-    strikes: 'critical-service',
+    affects: 'critical-service',
     causes: ['iso'],
     symptoms: ['local-iso'],
     steps: ({ service }) => insertLocalIso(service),
@@ -38,7 +38,7 @@ export const haFaults = {
     },
   },
   'local-disk': {
-    strikes: 'critical-service',
+    affects: 'critical-service',
     hiddenBy: ['no-disk'],
     causes: ['local-disk'],
     symptoms: ['local-disk'],
@@ -60,7 +60,7 @@ export const haFaults = {
     },
   },
   'strict-rule': {
-    strikes: 'critical-service',
+    affects: 'critical-service',
     hiddenBy: ['unprotected'],
     causes: ['rule'],
     symptoms: ['pinned'],
@@ -80,7 +80,7 @@ export const haFaults = {
     },
   },
   'not-in-ha': {
-    strikes: 'critical-service',
+    affects: 'critical-service',
     causes: ['no-ha'],
     symptoms: ['unprotected'],
     steps: ({ service }) => [
@@ -102,7 +102,7 @@ export const haFaults = {
     },
   },
   'ha-disabled': {
-    strikes: 'critical-service',
+    affects: 'critical-service',
     causes: ['no-ha', 'stopped', 'disabled'],
     symptoms: ['unprotected', 'down', 'stopped'],
     steps: ({ service }) => [call('PUT', `/cluster/ha/resources/vm:${service.vmid}`, { state: 'disabled' })],
