@@ -77,7 +77,7 @@ export default defineCommand({
       return act({
         ...emptyPlan,
         title: noBriefCard.title,
-        act: () => health.deleteBrief(currentBrief).then(() => noBriefCard),
+        act: () => health.deleteBrief(currentBrief).then(() => ({ state: 'ok', ...noBriefCard })),
       })
     }
 
@@ -87,6 +87,10 @@ export default defineCommand({
     const reader = isDirectMessage({ identity: asker.identity, target: channel }) ? asker.identity : undefined
     const brief = { cluster, target: channel, reader, when: at, cronPattern, language: asker.language, tz: asker.tz }
     const card = describeBrief(brief)
-    return act({ ...emptyPlan, title: card.title, act: () => health.saveBrief(brief).then(() => card) })
+    return act({
+      ...emptyPlan,
+      title: card.title,
+      act: () => health.saveBrief(brief).then(() => ({ state: 'ok', ...card })),
+    })
   },
 })

@@ -62,7 +62,7 @@ export default defineCommand({
       explain: { shell: [], clicks: [] },
       async act() {
         await services.preferences.setLanguage(asker.identity, language)
-        return { title: titles[language] }
+        return { state: 'ok', title: titles[language] }
       },
     })
   },

@@ -97,7 +97,7 @@ export default defineCommand({
           await health.changeSnoozes(cluster, (current) =>
             Object.fromEntries(Object.entries(current).filter(([id]) => !ids.has(id))),
           )
-          return { title }
+          return { state: 'ok', title }
         },
       })
     }
@@ -112,7 +112,7 @@ export default defineCommand({
           ...current,
           ...Object.fromEntries([...ids].map((id) => [id, untilMs])),
         }))
-        return { title, text: say('undo', { id: args.check }) }
+        return { state: 'ok', title, text: say('undo', { id: args.check }) }
       },
     })
   },

@@ -59,7 +59,7 @@ export default defineCommand({
       explain: { shell: [], clicks: [] },
       async act() {
         await teaching.remove(identity)
-        return { title: say('done', { name }) }
+        return { state: 'ok', title: say('done', { name }) }
       },
     })
   },

@@ -42,7 +42,7 @@ export default defineCommand({
       async act(once) {
         const count = await teaching.announce(text, { teacher: asker.identity, once })
         if (count === 0) return { title: say('nobody'), state: 'warning' }
-        return { title: say('sent', { count }), quote: text }
+        return { state: 'ok', title: say('sent', { count }), quote: text }
       },
     })
   },

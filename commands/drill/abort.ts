@@ -54,6 +54,7 @@ export default defineCommand({
         const result = await services.jobs.cancel(job.id, asker.identity)
         if (result === 'ended') throw new Refused('no-drill', { cluster })
         return {
+          state: 'ok',
           title: say('done', { id }),
           text: say(result === 'left-queue' ? 'nothing' : 'cannot'),
         }

@@ -61,7 +61,7 @@ export default defineCommand({
       async act() {
         const result = await services.drills.markHandled(id, asker.identity)
         if (result === 'not-asked') throw new Refused('not-waiting', { id, job: job.id })
-        return { title: say('done', { id }), text: say('text') }
+        return { state: 'ok', title: say('done', { id }), text: say('text') }
       },
     })
   },

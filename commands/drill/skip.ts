@@ -63,7 +63,11 @@ export default defineCommand({
 
         const after = nextRunAfter(schedule, at)
         const next = after === undefined ? say('never') : formatRunTime(schedule, after, asker)
-        return { title: say('done', { node, time: formatRunTime(schedule, at, asker) }), text: say('after', { next }) }
+        return {
+          state: 'ok',
+          title: say('done', { node, time: formatRunTime(schedule, at, asker) }),
+          text: say('after', { next }),
+        }
       },
     })
   },

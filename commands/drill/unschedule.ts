@@ -44,7 +44,7 @@ export default defineCommand({
       async act() {
         const result = await services.drills.endSchedule(schedule, asker.identity)
         if (result === 'not-found') throw new Refused('no-schedule', { cluster })
-        return { title: say('done', values), text: say('runs') }
+        return { state: 'ok', title: say('done', values), text: say('runs') }
       },
     })
   },

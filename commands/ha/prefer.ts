@@ -145,7 +145,7 @@ export default defineCommand({
         explain: { shell: [shellCommand(exampleChange)], clicks: listClicks([exampleChange], words) },
         async act() {
           for (const draft of savedDrafts) await services.drafts.keep(cluster, draft)
-          return { title: say('draftSaved', values), text: say('draftNext', { rule }) }
+          return { state: 'ok', title: say('draftSaved', values), text: say('draftNext', { rule }) }
         },
       })
     }

@@ -47,7 +47,7 @@ export default defineCommand({
       async act(once) {
         const action = { kind: 'note', by: asker.identity, once, text: args.text } as const
         await changeIncident(incident.id, action, { target: channel }, asker, services)
-        return { title: say('done', { id: incident.id }), incident: incident.id }
+        return { state: 'ok', title: say('done', { id: incident.id }), incident: incident.id }
       },
     })
   },

@@ -53,7 +53,12 @@ export default defineCommand({
       async act(once) {
         const action = { kind: 'resolve', by: asker.identity, once, text: args.why } as const
         const changed = await changeIncident(incident.id, action, { target: channel }, asker, services)
-        return { title: incidentTitle(changed, reader), text: describeState(changed, reader), incident: changed.id }
+        return {
+          state: 'ok',
+          title: incidentTitle(changed, reader),
+          text: describeState(changed, reader),
+          incident: changed.id,
+        }
       },
     }
 

@@ -70,8 +70,8 @@ export default defineCommand({
       async act() {
         const result = await services.jobs.cancel(job.id, asker.identity)
         if (result === 'ended') throw new Refused('already-ended', { job: job.id })
-        if (result === 'stopping') return { title, text: say('stopping'), job: job.id }
-        return { title, text: say(job.isScheduled ? 'unscheduled' : 'leftQueue'), job: job.id }
+        if (result === 'stopping') return { state: 'ok', title, text: say('stopping'), job: job.id }
+        return { state: 'ok', title, text: say(job.isScheduled ? 'unscheduled' : 'leftQueue'), job: job.id }
       },
     })
   },

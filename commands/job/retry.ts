@@ -62,7 +62,7 @@ export default defineCommand({
       async act() {
         const newJob = await services.jobs.retry(job.id, asker.identity)
         if (!newJob) throw new Refused('not-ended', { job: job.id })
-        return { title, text: say('again', { id: shortJobId(newJob.id) }), job: newJob.id }
+        return { state: 'ok', title, text: say('again', { id: shortJobId(newJob.id) }), job: newJob.id }
       },
     })
   },

@@ -197,7 +197,7 @@ export default defineCommand({
         explain,
         async act() {
           await installs.close(host)
-          return { title: say('closed', { host }) }
+          return { state: 'ok', title: say('closed', { host }) }
         },
       })
     }

@@ -115,7 +115,7 @@ export default defineCommand({
         async act() {
           const result = await oncall.endWindow(end, asker.identity)
           if (result === 'not-open') throw new Refused('unknown-window', { given: end })
-          return { title: say('ended', { id: end }) }
+          return { state: 'ok', title: say('ended', { id: end }) }
         },
       })
     }
@@ -143,7 +143,7 @@ export default defineCommand({
       explain,
       async act(once) {
         const { id } = await oncall.openWindow({ cluster, node, why, from, until, by: asker.identity }, once)
-        return { title: say('opened', { node, id }), text: say('pages'), fields: shows }
+        return { state: 'ok', title: say('opened', { node, id }), text: say('pages'), fields: shows }
       },
     })
   },

@@ -137,7 +137,7 @@ export default defineCommand({
         explain: { shell: [], clicks: [] },
         async act() {
           await team.resetRotation()
-          return { title: describeTitle(team.configuredRotation), fields: shows }
+          return { state: 'ok', title: describeTitle(team.configuredRotation), fields: shows }
         },
       })
     }
@@ -161,7 +161,9 @@ export default defineCommand({
         await team.setRotation(turns, asker.identity)
 
         const done = { title: describeTitle(turns), fields: shows }
-        return warnings.length === 0 ? done : { ...done, state: 'warning', text: warnings.join('\n') }
+        return warnings.length === 0
+          ? { state: 'ok', ...done }
+          : { ...done, state: 'warning', text: warnings.join('\n') }
       },
     })
   },

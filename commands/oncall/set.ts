@@ -84,7 +84,7 @@ export default defineCommand({
       explain: { shell: [], clicks: [] },
       async act() {
         await oncall.addSwap({ person, from, until, by: asker.identity })
-        return { title: say('done', { person }), fields: [untilField] }
+        return { state: 'ok', title: say('done', { person }), fields: [untilField] }
       },
     })
   },

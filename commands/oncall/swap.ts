@@ -76,7 +76,7 @@ export default defineCommand({
       explain: { shell: [], clicks: [] },
       async act() {
         for (const swap of swaps) await oncall.addSwap(swap)
-        return { title: say('done', { one, other }), fields }
+        return { state: 'ok', title: say('done', { one, other }), fields }
       },
     })
   },

@@ -141,7 +141,9 @@ export default defineCommand({
 
         const done = { title: say(kind === 'role' ? 'hasRole' : 'hasAccount', values), fields: shows }
         const isNewInWebChat = !colleague.person && account.startsWith('web:')
-        return isNewInWebChat ? { ...done, text: say('signIn', { login: account }) } : done
+        return isNewInWebChat
+          ? { state: 'ok', ...done, text: say('signIn', { login: account }) }
+          : { state: 'ok', ...done }
       },
     })
   },

@@ -116,7 +116,7 @@ export default defineCommand({
             value: everyone.includes(name) ? say('stillOnCall', { name }) : remaining,
           })
         }
-        return { title: say('done', { name }), text: say('ordersEnd'), fields }
+        return { state: 'ok', title: say('done', { name }), text: say('ordersEnd'), fields }
       },
     })
   },

@@ -50,7 +50,7 @@ export interface Phrases {
   isChange?: true
 }
 
-/** What a command answers with instead of a job. The state is `info` unless said. */
+/** What a command answers with instead of a job. Without a state it is grey (`info`), and claims nothing. */
 export type Answer = Partial<Message> & { title: string }
 
 /** The same thing by hand: shown by `--explain`, so that students learn and auditors can read. */
@@ -106,10 +106,10 @@ export interface ActPlan {
   /** What the plan was computed from, if it waits for people. See `RunPlan`. */
   state?: unknown
   /**
-   * Makes the change and returns the card; its state is `ok` unless given. If the bot is killed meanwhile, this is called
+   * Makes the change and returns the card, which must name its state. If the bot is killed meanwhile, this is called
    * again with the same `once`.
    */
-  act(once: string): Promise<Answer>
+  act(once: string): Promise<Message>
 }
 
 /** A plan that changes something: by a job, or at once. */

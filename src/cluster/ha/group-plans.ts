@@ -133,7 +133,7 @@ function planSavingDraft(facts: GroupFacts, group: Group): Plan {
       await services.drafts.keep(cluster, toDraft(group))
 
       const fields = [...shows, ...warnings.map((value) => ({ name: words.say.warning, value }))]
-      return { title: fill(texts.saved, values), text: fill(texts.isDraft, values), fields }
+      return { state: 'ok', title: fill(texts.saved, values), text: fill(texts.isDraft, values), fields }
     },
   })
 }
@@ -185,7 +185,7 @@ function planDeletingDraft({ services, cluster, words }: GroupFacts, { name }: G
     explain: { shell: [], clicks: [] },
     async act() {
       await services.drafts.forget(cluster, name)
-      return { title: fill(words.ha.groups.deleted, { group: name }) }
+      return { state: 'ok', title: fill(words.ha.groups.deleted, { group: name }) }
     },
   })
 }

@@ -143,7 +143,7 @@ export async function actNow(
 
   await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
     await services.observeChange?.(order, plan)
-    const message: Message = { state: 'ok', ...(await plan.act(order.card)) }
+    const message = { ...(await plan.act(order.card)) }
     if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
 
     await showChange(order, message, CardStage.decided, services)

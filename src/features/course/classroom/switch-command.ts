@@ -92,7 +92,7 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
             fields: [{ name: say('count'), value: String(changedCount) }, ...describeLeftOut(leftOutNames)],
             actions: [commandButton(`class ${opposite} ${node} ${what}`, say('button'))],
           }
-          if (failedNames.length === 0) return card
+          if (failedNames.length === 0) return { state: 'ok', ...card }
           return { ...card, state: 'warning', text: say('failed', { names: failedNames.join(', ') }) }
         },
       })

@@ -39,7 +39,7 @@ export function planStart({ asker: { identity, language }, services }: PartConte
     async act() {
       await services.preferences.setLanguage(identity, language)
       await startExam(student, newSeed())
-      return examCard(student.progress(), language)
+      return { state: 'ok', ...examCard(student.progress(), language) }
     },
   })
 }
@@ -70,7 +70,7 @@ export function planHint(attempt: ExamAttempt, { asker: { language }, services }
     async act() {
       const kinds = [...hintedFaults, next.kind]
       await saveAttempt(requireStudent(services), { hintedFaults: kinds, hintCount: kinds.length })
-      return hintsCard(kinds)
+      return { state: 'ok', ...hintsCard(kinds) }
     },
   })
 }
@@ -97,7 +97,7 @@ export function planReset(attempt: ExamAttempt, { asker: { language }, services 
 
       await saveAttempt(student, { damage: addDamage(attempt, night, problems) })
       await student.cluster.reset(startingStateOf(night))
-      return { title: reset.done, text: reset.kept, actions: examButtons(['task', 'sheet'], language) }
+      return { state: 'ok', title: reset.done, text: reset.kept, actions: examButtons(['task', 'sheet'], language) }
     },
   })
 }
@@ -129,7 +129,7 @@ export async function planFinish(attempt: ExamAttempt, context: PartContext): Pr
       const wrongAnswerCount = countWrongDiagnoses(night, attempt)
 
       const { exams = [] } = await saveAttempt(student, { repairs, damage, grade, wrongAnswerCount })
-      return resultCard(exams, asker.language)
+      return { state: 'ok', ...resultCard(exams, asker.language) }
     },
   })
 }

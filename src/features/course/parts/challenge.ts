@@ -156,7 +156,7 @@ async function planSolution(challenge: Challenge, { asker: { language }, service
     warnings: [fill(texts.challenge.solutionPrice, points)],
     async act() {
       const saved = await save(student, challenge, { hintCount, givenLines: [...result.givenLines, ...newLines] })
-      return { ...card, text: `${solution}\n\n${describeStanding(saved, language)}` }
+      return { state: 'ok', ...card, text: `${solution}\n\n${describeStanding(saved, language)}` }
     },
   })
 }
