@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import { isUp } from '../src/core/evidence/node-liveness.ts'
 import type { Values } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
 import type { ProxmoxPort } from '../src/core/ports.ts'
@@ -79,7 +80,7 @@ async function readState(proxmox: ProxmoxPort, signal: AbortSignal): Promise<(Va
     ])
     if (!status.cluster) return { node: nodes[0]?.name ?? '' }
     return {
-      online: nodes.filter((node) => node.status === 'online').length,
+      online: nodes.filter(isUp).length,
       nodes: nodes.length,
       running: guests.filter((guest) => guest.status === 'running').length,
     }

@@ -8,6 +8,7 @@ import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
+import { hasLeftCluster } from '../src/core/evidence/node-liveness.ts'
 import { reads } from '../src/core/needs.ts'
 import { closestMatches } from '../src/core/parsing/closest-matches.ts'
 import type { StorageConfig } from '../src/proxmox/port.ts'
@@ -102,8 +103,8 @@ export default defineCommand({
       throw new Refused('no-such-subject', values)
     }
 
-    const { name, status } = node
-    if (status === 'offline') throw new Refused('already-offline', { node: name })
+    const { name } = node
+    if (hasLeftCluster(node)) throw new Refused('already-offline', { node: name })
     if (args.kind === 'storage') {
       const lost = chooseLostStorage(args.storage, storages, name, cluster)
       const look = await readSite(proxmox, (guest) => guest.node === name, signal)

@@ -3,6 +3,7 @@ import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
 import { isCephType, readCeph } from '../src/cluster/ceph/read.ts'
 import { nodeRow } from '../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import { isUp } from '../src/core/evidence/node-liveness.ts'
 import { readResources } from '../src/core/guests/find.ts'
 import { fill } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
@@ -168,7 +169,7 @@ export default defineCommand({
     const ceph = storages.some(isCephType) ? summarizeCeph(await readCeph(proxmox, { signal }), asker.language) : []
 
     // The state of what is on such a node is not known. The node's own row says that it is down.
-    const downNodes = new Set(nodes.filter((node) => node.status !== 'online').map(({ name }) => name))
+    const downNodes = new Set(nodes.filter((node) => !isUp(node)).map(({ name }) => name))
     const reachableStorages = storages.filter(({ node }) => !downNodes.has(node))
     const counts = countGuests(guests, downNodes)
 

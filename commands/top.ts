@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { guestTitle } from '../src/cluster/guests/guest.ts'
 import { arg } from '../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../src/core/command.ts'
+import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
 import { findGuest, readResources } from '../src/core/guests/find.ts'
 import { fill } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
@@ -110,7 +111,7 @@ export default defineCommand({
     if (!mayRun) return answer(describeIdleGuest(guest, reader))
 
     // Proxmox lists the guests of an offline node as they last were, and would wait for that node's tasks in vain.
-    const isOnline = nodes.some(({ name, status }) => name === guest.node && status === 'online')
+    const isOnline = listUpNodes(nodes).includes(guest.node)
     const readingPast = isOnline ? readGuestPast(proxmox, guest) : { history: [], tasks: [] }
     const [usage, past] = await Promise.all([readNode(guest.node), readingPast])
 

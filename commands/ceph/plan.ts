@@ -16,6 +16,7 @@ import { usableBytes } from '../../src/cluster/ceph/setup/sizing.ts'
 import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
 import { cephSetupEn, cephSetupEs } from '../../src/cluster/ceph/setup/texts.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { listAbsentNodes, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { fill } from '../../src/core/language.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -83,10 +84,10 @@ export default defineCommand({
     const columns = [say('node'), say('disk'), say('type'), say('state')]
 
     const { members } = await proxmox.clusterStatus({ signal })
-    const offlineNodes = members.filter(({ online }) => !online).map(({ name }) => name)
+    const offlineNodes = listAbsentNodes(members)
     if (request.nodes.length === 0 && offlineNodes.length > 0) {
       const node = offlineNodes[0]!
-      const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+      const onlineNodes = listUpNodes(members)
       const { disks } = await readSurvey(proxmox, cluster, onlineNodes, signal)
       const rows = disks.map((disk) => [disk.node, describeDisk(disk), disk.type, texts.diskStates[disk.state]])
       return answer({

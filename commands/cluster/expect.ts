@@ -4,6 +4,7 @@ import { readVoters } from '../../src/cluster/ha/voters.ts'
 import { readAnsweringNodes } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { reads } from '../../src/core/needs.ts'
 import clusterExpect from '../../workers/cluster/cluster-expect.ts'
 
@@ -72,10 +73,7 @@ export default defineCommand({
     const answeringNode = offline.find((name) => answering.includes(name))
     if (answeringNode !== undefined) throw new Refused('node-still-answers', { node: answeringNode })
 
-    const remaining = voters.members
-      .filter(({ online }) => online)
-      .map(({ name }) => name)
-      .sort()
+    const remaining = listUpNodes(voters.members).sort()
     const [node] = remaining
     // Corosync is not running on the node that answers, so there is nobody to take the new number.
     if (node === undefined) throw new Refused('no-quorum', { cluster })

@@ -4,6 +4,7 @@ import { refuseWithoutQuorum, someNode } from '../../src/cluster/guests/ha-state
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { defineCommand, type Explanation, run } from '../../src/core/command.ts'
+import { listAbsentNodes, listRemainingNodes } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { fill } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
@@ -83,8 +84,8 @@ export default defineCommand({
 
     const place = power.findOwnPlace(cluster)
     const ownFate = await describeOwnFate({ proxmox, say, signal }, place, resources)
-    const online = resources.nodes.filter(({ status }) => status !== 'offline').map(({ name }) => name)
-    const offline = resources.nodes.filter(({ status }) => status === 'offline').map(({ name }) => name)
+    const online = listRemainingNodes(resources.nodes)
+    const offline = listAbsentNodes(resources.nodes)
     const running = resources.guests.filter(
       ({ node, status, template }) => online.includes(node) && status !== 'stopped' && !template,
     )

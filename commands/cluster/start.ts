@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { groupByStartOrder } from '../../src/cluster/guests/config/startup.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { answer, defineCommand, type Explanation, type Plan, type PlanContext, run } from '../../src/core/command.ts'
+import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { noNode } from '../../src/core/orders/order.ts'
@@ -163,7 +164,7 @@ async function answerWithoutRecord({ proxmox, cluster, say, signal }: Context): 
   })
   if (!status) return answer({ title, state: 'warning', text: say('allOff'), actions: [statusButton] })
 
-  const offline = status.members.filter(({ online }) => !online).map(({ name }) => name)
+  const offline = listAbsentNodes(status.members)
   if (offline.length === 0) {
     return answer({ title: say('isUp', { cluster }), text: say('isUpText'), actions: [statusButton] })
   }

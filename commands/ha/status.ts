@@ -1,11 +1,12 @@
 import { z } from 'zod'
-import { haTone } from '../../src/cluster/guests/describe-guest.ts'
+import { describeStatus, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { disarmedState, type HaSite, readHa, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { findNodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { secondsSinceManagerUpdate, silentAfterSeconds } from '../../src/cluster/ha/why/why-facts.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { hasLeftCluster, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { readFromNodes } from '../../src/core/guests/find.ts'
 import { fill, type Values } from '../../src/core/language.ts'
 import type { Field, State, Table, Tone } from '../../src/core/message.ts'
@@ -148,7 +149,7 @@ export default defineCommand({
 
 async function readStatus(proxmox: ProxmoxPort, site: HaSite): Promise<HaStatus> {
   const haGuests = site.entries.filter(({ type }) => type === 'service')
-  const offlineNodes = site.nodes.filter(({ status }) => status === 'offline').map(({ name }) => name)
+  const offlineNodes = listAbsentNodes(site.nodes)
 
   // HA lists a guest as started for minutes after its node has failed, so the nodes themselves are asked.
   const startedVmids = listStartedVmids(haGuests)
@@ -241,7 +242,7 @@ function describeFencing({ site, haGuests, master }: HaStatus, { words, say }: T
 
 function describeNode({ manager }: HaSite, { name, status }: HaSite['nodes'][number], words: Words): string {
   const haState = manager?.nodes[name]
-  if (status === 'offline' && haState !== 'fence') return `${name}: ${words.nodeStates.offline}`
+  if (hasLeftCluster({ status }) && haState !== 'fence') return `${name}: ${words.nodeStates.offline}`
 
   const state = haState === undefined ? words.nodeStates[status] : translateState(words.ha.nodes, haState)
 
@@ -283,7 +284,7 @@ function describeGuestState({ offlineNodes, liveStates }: HaStatus, entry: HaEnt
     const liveStatus = liveStates.get(vmid)?.status
     if (liveStatus === undefined) return unreachable
     if (liveStatus !== 'running')
-      return { text: say('differs', { status: words.guestStates[liveStatus] }), tone: 'warning' }
+      return { text: say('differs', { status: describeStatus(liveStatus, words) }), tone: 'warning' }
   }
 
   return { text: fill(translateState(words.ha.states, state), { guest: vmid }), tone: haTone(state) }

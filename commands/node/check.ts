@@ -12,6 +12,7 @@ import { clockOffsets, readClocks, readNodes } from '../../src/cluster/nodes/nod
 import { arg, formatSize } from '../../src/core/args.ts'
 import { verdictTones } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -107,7 +108,7 @@ async function readClockOffsets(
   const measuredClocks = measurements?.clocks ?? []
   if (measuredClocks.some((times) => Object.keys(times).length > 0)) return clockOffsets(measuredClocks)
 
-  const onlineNodes = nodes.filter(({ status }) => status === 'online').map(({ name }) => ({ node: name, proxmox }))
+  const onlineNodes = nodes.filter(isUp).map(({ name }) => ({ node: name, proxmox }))
   return clockOffsets(await readClocks(onlineNodes, signal))
 }
 

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { hasStatistics, nodeRow } from '../../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { tableOf } from '../../src/core/table.ts'
@@ -44,7 +45,7 @@ export default defineCommand({
       services.drains.list(cluster),
     ])
 
-    const onlineCount = nodes.filter(({ status }) => status === 'online').length
+    const onlineCount = nodes.filter(isUp).length
     const rows = nodes.map((node) => {
       const nodeGuests = guests.filter((guest) => guest.node === node.name && !guest.template)
       const runningCount = nodeGuests.filter(({ status }) => status === 'running').length

@@ -11,6 +11,7 @@ import {
 import { arg } from '../../src/core/args.ts'
 import { type Answer, answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import type { Values } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
@@ -156,7 +157,7 @@ export default defineCommand({
     const ha = await readHa(proxmox, signal)
     const nodes =
       args.nodes === undefined
-        ? ha.nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
+        ? listUpNodes(ha.nodes)
         : splitList(args.nodes).map((name) => findNode(ha.nodes, name, cluster).name)
     const networks = await Promise.all(
       nodes.map(async (node) => ({ node, ...(await proxmox.hostNetwork(node, { signal })) })),

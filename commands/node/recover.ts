@@ -4,6 +4,7 @@ import { describeHeldGuests, findHeldGuests } from '../../src/cluster/nodes/main
 import { findAnswering, findStrandedGuests } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { type Action, commandButton, type Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -91,7 +92,7 @@ export default defineCommand({
     if (online) return answer({ title: say('online', { node }) })
 
     const isQuorate = status.cluster?.quorate ?? true
-    const offlineNodes = status.members.filter((member) => !member.online).map(({ name }) => name)
+    const offlineNodes = listAbsentNodes(status.members)
     const hasMajority = 2 * offlineNodes.length < status.members.length
 
     // Restoring quorum is safe only if every missing node is off, and not just the one that was asked about.

@@ -17,6 +17,7 @@ import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { arg, GiB } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Guest, Node } from '../../src/proxmox/port.ts'
@@ -200,7 +201,7 @@ function refuseOtherGuests(site: HaSite, node: string, wanted: readonly Guest[])
 /** Memory counts in whole GiB, since it changes every second and people confirm this choice. */
 function chooseTarget(nodes: readonly Node[], closed: ClosedNodes): string {
   const freeGib = ({ maxMemory, memory }: Node): number => Math.floor((maxMemory - memory) / GiB)
-  const online = nodes.filter(({ status }) => status === 'online')
+  const online = nodes.filter(isUp)
   online.sort((a, b) => freeGib(b) - freeGib(a) || a.name.localeCompare(b.name))
   return openFirst(online, closed)[0]?.name ?? ''
 }

@@ -8,6 +8,7 @@ import { describeNodeState, hasStatistics } from '../../src/cluster/nodes/descri
 import { arg, formatSize } from '../../src/core/args.ts'
 import { asDetail, cellToField, percentOf, usageCell } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { hasLeftCluster } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/guests/find.ts'
 import { fill, type Values } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
@@ -93,7 +94,7 @@ export default defineCommand({
 
     const listedNode = findAnyNode(resources.nodes, args.node, cluster)
     const node = listedNode.name
-    const isOffline = listedNode.status === 'offline'
+    const isOffline = hasLeftCluster(listedNode)
     const host = isOffline
       ? undefined
       : await proxmox.hostStatus(node, { signal, timeoutMs: answerTimeoutMs }).catch(() => undefined)

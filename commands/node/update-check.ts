@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
+import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import nodeUpdates from '../../workers/nodes/node-updates.ts'
@@ -46,10 +47,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, signal }) {
     const { nodes: allNodes } = await readResources(proxmox, signal)
-    const nodes =
-      args.node === undefined
-        ? allNodes.filter(({ status }) => status === 'online').map(({ name }) => name)
-        : [findNode(allNodes, args.node, cluster).name]
+    const nodes = args.node === undefined ? listUpNodes(allNodes) : [findNode(allNodes, args.node, cluster).name]
     const skipped =
       args.node === undefined ? allNodes.map(({ name }) => name).filter((name) => !nodes.includes(name)) : []
 

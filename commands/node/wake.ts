@@ -3,6 +3,7 @@ import { hasPowerDevice } from '../../src/cluster/nodes/power-device.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import nodeWake from '../../workers/nodes/node-wake.ts'
@@ -77,9 +78,9 @@ export default defineCommand({
     const { nodes } = await readResources(proxmox, signal)
     const target = findAnyNode(nodes, args.node, cluster)
     const node = target.name
-    if (target.status === 'online') throw new Refused('host-is-on', { node })
+    if (isUp(target)) throw new Refused('host-is-on', { node })
 
-    const sender = nodes.find(({ status }) => status === 'online')?.name
+    const sender = nodes.find(isUp)?.name
     if (sender === undefined) throw new Refused('nobody-wakes', { node })
 
     const means = services.drills.means(node)

@@ -19,6 +19,7 @@ import { describeRisk, redundancyRisks } from '../../src/cluster/storage/storage
 import { arg, formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import type { Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Node, StorageConfig } from '../../src/proxmox/port.ts'
@@ -254,7 +255,7 @@ export default defineCommand({
     }
 
     const allowedNodes = nodes.filter(({ name }) => settings.nodes?.includes(name) ?? true)
-    const node = allowedNodes.find(({ status }) => status === 'online')?.name
+    const node = allowedNodes.find(isUp)?.name
     if (node === undefined) throw new Refused('no-node')
 
     const lun = base === undefined ? undefined : await inspectLun(proxmox, { base, vg: vg!, node, signal })

@@ -12,6 +12,7 @@ import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { closestMatches } from '../../src/core/parsing/closest-matches.ts'
@@ -148,7 +149,7 @@ export default defineCommand({
     const { labels } = services.words[asker.language]
     const { storages, nodes } = await proxmox.resources({ signal })
     const namedNode = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
-    const onlineNode = nodes.find(({ status }) => status === 'online')?.name
+    const onlineNode = nodes.find(isUp)?.name
 
     // What is not a URL is taken as the name of a container template.
     const url = args.url.trim()

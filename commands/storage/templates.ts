@@ -3,6 +3,7 @@ import { readVolumes, storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { arg } from '../../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 
@@ -57,10 +58,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, signal }) {
     const { nodes, storages } = await proxmox.resources({ signal })
-    const node =
-      args.node === undefined
-        ? nodes.find(({ status }) => status === 'online')?.name
-        : findNode(nodes, args.node, cluster).name
+    const node = args.node === undefined ? nodes.find(isUp)?.name : findNode(nodes, args.node, cluster).name
     if (node === undefined) throw new Refused('no-online-node', { cluster })
 
     const templateStorages = seenNow(storages, nodes).filter(({ content }) => content.includes('vztmpl'))

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { CdromDrive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { isDriversIso } from '../../src/cluster/guests/create/presets.ts'
+import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from '../../src/cluster/guests/guest.ts'
 import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { findStartBlockers, isLocalStorage } from '../../src/cluster/ha/prediction/start-blockers.ts'
@@ -186,7 +187,7 @@ export default defineCommand({
       node,
       shows: [
         { name: labels.node, value: node },
-        { name: labels.status, value: guestStates[state.status] },
+        { name: labels.status, value: describeStatus(state.status, { guestStates }) },
         { name: say('drive', { drive }), value: `${before} → ${describeDisc(newDisc)}` },
         ...optionalField(say('bootOrder'), boot && parseConfig({ boot }).bootOrder.join(', ')),
       ],

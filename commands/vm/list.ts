@@ -4,6 +4,8 @@ import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { filterText, matchesFilters } from '../../src/cluster/guests/selection.ts'
 import { arg } from '../../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { judgeGuest } from '../../src/core/evidence/guest-condition.ts'
+import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
@@ -113,7 +115,7 @@ export default defineCommand({
     const node = args.node === undefined ? undefined : findAnyNode(nodes, args.node, cluster).name
 
     // Proxmox keeps the last known state of the guests of an offline node.
-    const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+    const online = new Set(listUpNodes(nodes))
     const kind = path.startsWith('ct') ? 'lxc' : 'qemu'
     const listed = (await withKnownNames(guests, services, cluster))
       .map((guest) => (online.has(guest.node) ? guest : { ...guest, status: 'unknown' as const }))
@@ -151,10 +153,11 @@ export default defineCommand({
 
 function findGroup({ kind, status, template }: Guest): (typeof groupsInTitle)[number] {
   if (template) return 'templates'
-  if (status === 'stopped') return kind === 'qemu' ? 'stoppedVms' : 'stoppedContainers'
-  if (status === 'io-error') return 'frozen'
-  if (status === 'prelaunch') return 'starting'
-  return status === 'suspended' ? 'paused' : status
+
+  const condition = judgeGuest({ status })
+  if (condition === 'works') return 'running'
+  if (condition === 'stopped') return kind === 'qemu' ? 'stoppedVms' : 'stoppedContainers'
+  return condition === 'frozen' || condition === 'starting' || condition === 'paused' ? condition : 'unknown'
 }
 
 function buildRow(guest: Guest, words: Words): (string | Cell)[] {

@@ -22,6 +22,7 @@ import { planDrain } from '../../src/cluster/ha/drain.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused, refuseAll } from '../../src/core/errors.ts'
+import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { fill } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
@@ -289,7 +290,7 @@ function chooseMode({ guest, state }: GuestFacts): 'offline' | 'live' | 'restart
 /** The node that `node drain` would choose. If none can take the guest, any other one, so that the plan can say why. */
 function chooseTarget(migrationFacts: MigrationFacts, { guest, sid, nodes }: GuestFacts, closed: ClosedNodes): string {
   const [move] = planDrain(migrationFacts, guest.node, { copies: true, only: sid, avoid: [...closed.keys()] }).moves
-  const others = nodes.filter(({ name, status }) => name !== guest.node && status === 'online')
+  const others = nodes.filter((member) => member.name !== guest.node && isUp(member))
   const target = move?.target ?? openFirst(others, closed)[0]?.name
 
   if (target === undefined) throw new Refused('no-other-node')

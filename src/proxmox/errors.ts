@@ -1,5 +1,6 @@
 /** The errors of the Proxmox client. Each says whether the call may have changed something, and so whether it can be repeated. */
 import { Unavailable } from '../core/errors.ts'
+import { type Unobserved, unobserved } from '../core/evidence/observed.ts'
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
 
@@ -64,6 +65,16 @@ export class PveError extends CallFailed implements Refusal {
   /** The node that answered had no answer from the node that the call is about (AnyEvent::HTTP's status 595 to 599). */
   get nodeUnreachable(): boolean {
     return this.status >= 595 && this.status <= 599
+  }
+
+  /** What `observe` makes of this error. */
+  get reading(): Unobserved {
+    if (this.nodeUnreachable) return unobserved('no-answer')
+    if (this.status !== 403) return unobserved('error', this.text)
+
+    // Proxmox names no privilege where one of several paths would do. All such reads accept this one.
+    const [, path = '/', privilege = 'Sys.Audit'] = /\(([^,()]+), ([^()]+)\)/.exec(this.text) ?? []
+    return unobserved('privilege', `${privilege} (${path})`)
   }
 }
 

@@ -1,3 +1,4 @@
+import { listAbsentNodes } from '../core/evidence/node-liveness.ts'
 import type { Client } from './api.ts'
 import type { Endpoints } from './http/endpoints.ts'
 import type { RequestOptions } from './http/engine.ts'
@@ -21,7 +22,7 @@ export function nodeReads(
     const { cluster, members } = status
     endpoints.identify(endpoint, members)
 
-    const offline = members.filter(({ online }) => !online).map(({ name }) => name)
+    const offline = listAbsentNodes(members)
     const isMajorityOnline = 2 * offline.length < members.length
     if (cluster && !(cluster.quorate && isMajorityOnline)) {
       cluster.quorate = (await readCurrentQuorum({ ...options, only: endpoint })) ?? cluster.quorate

@@ -1,3 +1,4 @@
+import { listAbsentNodes, listUpNodes } from '../core/evidence/node-liveness.ts'
 import { requestEach } from '../core/parallel.ts'
 import type { Client } from './api.ts'
 import type { RequestOptions } from './http/engine.ts'
@@ -38,7 +39,7 @@ export class MissingStatistics {
     const unknownKeys = resources.storages.filter(({ status }) => status === 'unknown').map(keyOf)
     this.#failedStorages = new Set(unknownKeys.filter((key) => this.#failedStorages.has(key)))
 
-    const offline = resources.nodes.filter(({ status }) => status === 'offline').map(({ name }) => name)
+    const offline = listAbsentNodes(resources.nodes)
     const unreported = resources.nodes.filter(({ status }) => status === 'unknown').map(({ name }) => name)
     const needsAsking = (row: StorageOnNode): boolean =>
       row.status === 'unknown' && !offline.includes(row.node) && !this.#failedStorages.has(keyOf(row))
@@ -50,7 +51,7 @@ export class MissingStatistics {
 
     // A slow read would otherwise be repeated through each other endpoint, and all of them lead to the same node.
     const options = { ...callOptions, timeoutMs, only: (await statusCall).endpoint }
-    const online = status.members.filter((member) => member.online).map(({ name }) => name)
+    const online = listUpNodes(status.members)
     const completed = structuredClone(resources)
     const nodes = unreported.filter((name) => online.includes(name))
     const storages = completed.storages.filter((row) => online.includes(row.node) && needsAsking(row))

@@ -7,6 +7,7 @@ import {
   warnOfMissingSettings,
   withRestoreRights,
 } from '../../src/cluster/backups/restore.ts'
+import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
 import { expiryChange, expiryIn } from '../../src/cluster/guests/expiry/expiry.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -72,7 +73,7 @@ export default defineWorker({
       const { name, status } = await proxmox.guestState(guest)
       return {
         values: { guest: guestTitle({ ...guest, name }) },
-        fields: [{ name: words.labels.status, value: words.guestStates[status] }],
+        fields: [{ name: words.labels.status, value: describeStatus(status, words) }],
         warnings: await warnOfMissingSettings(context, guest),
         actions: [guestButton('vm start', vmid, words)],
       }

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { pasteTimes, refuseIfPowered } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { askToPaste } from '../../src/cluster/nodes/paste.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -65,7 +66,7 @@ export default defineWorker({
       )
       if (!status) throw new Refused('still-no-quorum')
 
-      const online = status.members.filter((member) => member.online).map(({ name }) => name)
+      const online = listUpNodes(status.members)
       return {
         values: { online: online.sort().join(', ') },
         warnings: [say('temporary'), say('returning')],

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
   describeGuestNow,
@@ -52,7 +53,7 @@ export default defineWorker({
       const { status } = await proxmox.guestState(guest)
       return {
         values: { guest: guestTitle(payload), snapshot },
-        fields: [{ name: words.labels.status, value: words.guestStates[status] }],
+        fields: [{ name: words.labels.status, value: describeStatus(status, words) }],
         warnings: start && status === 'stopped' ? [say('notStarted')] : [],
         actions: status === 'stopped' ? [guestButton('vm start', guest.vmid, words)] : [],
       }

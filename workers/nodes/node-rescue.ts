@@ -6,6 +6,7 @@ import { readStartFacts } from '../../src/cluster/ha/prediction/start-facts.ts'
 import { moveConfigLine, pasteTimes, refuseIfPowered } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { askToPaste } from '../../src/cluster/nodes/paste.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { listRemainingNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { requestEach } from '../../src/core/parallel.ts'
@@ -95,8 +96,7 @@ export default defineWorker({
 
       moved = guests.filter(({ vmid }) => current.guests.some((guest) => guest.vmid === vmid && guest.node === target))
       if (moved.length === guests.length) return true
-      if (current.nodes.some(({ name, status }) => name === node && status !== 'offline'))
-        throw new Refused('node-returned', { node })
+      if (listRemainingNodes(current.nodes).includes(node)) throw new Refused('node-returned', { node })
       return undefined
     }
     const arrived = await step('wait', async () => {

@@ -3,6 +3,7 @@ import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { describePresence, findOpenCommand, listWorkersForAbsentNode } from '../../src/cluster/nodes/node-presence.ts'
 import { terminalNeed } from '../../src/cluster/nodes/packages/install-packages.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
+import { hasLeftCluster } from '../../src/core/evidence/node-liveness.ts'
 import { withCurrentGuests } from '../../src/core/guests/current-guests.ts'
 import { defineWorker, type Outcome, type Worker } from '../../src/core/worker.ts'
 import { type Downtime, formatDowntime } from '../../src/features/updates/downtime.ts'
@@ -73,7 +74,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
         return { nodes: [], guests: [] }
       })
 
-    const offline = nodes.filter(({ name, status }) => status === 'offline' && name !== rebootingNode)
+    const offline = nodes.filter((member) => hasLeftCluster(member) && member.name !== rebootingNode)
     const nodeLines = offline.map(({ name }) => say('leftOffline', { node: name }))
     if (rebootingNode !== undefined)
       nodeLines.unshift(await describePresence(proxmox, rebootingNode, results, job.language))

@@ -2,6 +2,7 @@ import { withTimeLimit } from '../../chat/time-limit.ts'
 import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum } from '../../chat/web/page/wire.ts'
 import { computeQuorum, parseQdevice } from '../../cluster/ha/quorum.ts'
 import { hasStatistics } from '../../cluster/nodes/describe-node.ts'
+import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import type { Guest, Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'
 
@@ -120,7 +121,7 @@ function describeNode(node: Node, { guests, storages }: Resources): PanelNode {
       storage,
       type,
       shared,
-      isUnknown: node.status !== 'online' || status !== 'available',
+      isUnknown: !isUp(node) || status !== 'available',
     })),
   }
   if (hasStatistics(node)) {
@@ -131,7 +132,7 @@ function describeNode(node: Node, { guests, storages }: Resources): PanelNode {
 
 /** A long list is cut, and guests that need attention are kept in it. */
 function listGuests(guests: Guest[], nodes: Node[]): PanelGuests {
-  const onlineNodes = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const onlineNodes = new Set(listUpNodes(nodes))
   const described = guests.map((guest) => describeGuest(guest, onlineNodes))
 
   const byVmid = (a: PanelGuest, b: PanelGuest): number => a.vmid - b.vmid

@@ -1,5 +1,6 @@
 import { type NodeFacts, notMeasured } from '../../cluster/nodes/node-check.ts'
 import { readClocks, readNodes } from '../../cluster/nodes/node-facts.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { HostMeasurements } from '../../core/services.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
@@ -28,7 +29,7 @@ export function createHostMeasurer(root: RootAccess, clusters: { get(name: strin
       const onlineHosts = withPassword
         .map((node, i) => ({ node, proxmox: clients[i]! }))
         .filter((_, i) => measured[i]!.online)
-      const onlineNodes = nodes.filter(({ status }) => status === 'online').map(({ name }) => ({ node: name, proxmox }))
+      const onlineNodes = nodes.filter(isUp).map(({ name }) => ({ node: name, proxmox }))
       const clocks = await readClocks([...onlineHosts, ...onlineNodes], signal)
 
       const withoutPassword = names.filter((host) => !withPassword.includes(host))

@@ -1,4 +1,5 @@
 /** Tells the backups of a guest from those of a deleted guest that had its VMID. See docs/guide/backups.md, "Reused VMIDs". */
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents, type VmidEvent } from '../../core/guests/guest-history.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest, GuestConfig, Resources } from '../../proxmox/port.ts'
@@ -67,8 +68,7 @@ async function selectByConfig(context: Context, guest: Guest, backups: readonly 
   return candidates.filter(({ madeAt }) => madeAt > doubtful.madeAt)
 }
 
-export const isOnOnlineNode = ({ nodes }: Resources, { node }: Guest): boolean =>
-  nodes.some(({ name, status }) => name === node && status === 'online')
+export const isOnOnlineNode = ({ nodes }: Resources, { node }: Guest): boolean => listUpNodes(nodes).includes(node)
 
 /** The backups of the guest that has this VMID. If none has it, all backups of the VMID. */
 export async function readGuestBackups(context: Context, resources: Resources, vmid: number): Promise<GuestBackups> {

@@ -1,5 +1,6 @@
 /** Predicts what happens to the data in Ceph if a node or an OSD stops. */
 import { Refused } from '../../core/errors.ts'
+import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
@@ -69,7 +70,7 @@ export async function readCephLoss(proxmox: Proxmox, target: LossTarget, options
       readLayout(proxmox, node, nodeNames, options),
       proxmox.cephMonitors(node, options),
     ])
-    const offlineNodes = members.filter(({ online }) => !online).map(({ name }) => name)
+    const offlineNodes = listAbsentNodes(members)
     return predictLoss({ ...layout, status: reading.status, monitors, offlineNodes }, target)
   } catch {
     return unknown

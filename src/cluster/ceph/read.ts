@@ -1,4 +1,5 @@
 /** Finds out whether the cluster has its own Ceph, and which node can answer questions about it. */
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { PveError } from '../../proxmox/errors.ts'
 import type { CallOptions, Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import type { CephState, CephStatus } from '../../proxmox/replies/ceph-status.ts'
@@ -53,7 +54,7 @@ export function chooseCephNode(
   { monitors }: CephStatus,
   members: readonly { name: string; online: boolean }[],
 ): string {
-  const onlineNames = members.filter((member) => member.online).map(({ name }) => name)
+  const onlineNames = listUpNodes(members)
   const onlineMonitor = monitors.find(({ name, isInQuorum }) => isInQuorum && onlineNames.includes(name))
   return onlineMonitor?.name ?? onlineNames[0] ?? 'localhost'
 }

@@ -2,24 +2,34 @@
 
 import { formatSize } from '../../core/args.ts'
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
+import { type GuestCondition, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import type { Tone } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
 import type { Cell } from '../../core/table.ts'
 import type { Guest } from '../../proxmox/port.ts'
 
-const statusTones: Record<Guest['status'], Tone> = {
-  running: 'good',
+const conditionTones: Record<GuestCondition, Tone> = {
+  works: 'good',
   stopped: 'off',
   paused: 'warning',
-  suspended: 'warning',
-  prelaunch: 'busy',
-  'io-error': 'bad',
+  frozen: 'bad',
+  halted: 'bad',
+  starting: 'busy',
+  busy: 'busy',
+  'start-failed': 'bad',
+  'storage-unavailable': 'bad',
+  unfamiliar: 'unknown',
   unknown: 'unknown',
 }
 
-export function guestStateCell({ status, template }: Pick<Guest, 'status' | 'template'>, { guestStates }: Words): Cell {
-  if (template) return { text: guestStates.template, tone: 'off' }
-  return { text: guestStates[status], tone: statusTones[status] }
+/** Translates the status of a guest. A word without a translation is shown as Proxmox has sent it. */
+export function describeStatus(status: string, { guestStates }: Pick<Words, 'guestStates'>): string {
+  return Object.hasOwn(guestStates, status) ? guestStates[status as keyof typeof guestStates] : status
+}
+
+export function guestStateCell(guest: Pick<Guest, 'status' | 'template'>, words: Words): Cell {
+  if (guest.template) return { text: words.guestStates.template, tone: 'off' }
+  return { text: describeStatus(guest.status, words), tone: conditionTones[judgeGuest(guest)] }
 }
 
 /** The tone for the HA state of a guest, as Proxmox names it. */

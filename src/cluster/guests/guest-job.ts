@@ -5,6 +5,7 @@ import { type Need, reads } from '../../core/needs.ts'
 import type { Words } from '../../core/ports.ts'
 import type { RunContext, TaskEnd } from '../../core/worker.ts'
 import type { GuestRef } from '../../proxmox/port.ts'
+import { describeStatus } from './describe-guest.ts'
 import { findSameGuest, guestTitle } from './guest.ts'
 
 /** The guest of a job. The name proves that its VMID was not given to another guest meanwhile. */
@@ -73,7 +74,7 @@ export async function describeGuestNow({
   if (!guest) return [fill(words.guests.deleted, values)]
 
   const { status, lock } = await proxmox.guestState(guest)
-  const lines = [fill(words.guests.stateNow, { ...values, node: guest.node, status: words.guestStates[status] })]
+  const lines = [fill(words.guests.stateNow, { ...values, node: guest.node, status: describeStatus(status, words) })]
   if (lock !== undefined) lines.push(fill(words.guests.stillLocked, { ...values, lock }))
   return lines
 }

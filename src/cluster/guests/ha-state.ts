@@ -1,4 +1,5 @@
 import { Refused } from '../../core/errors.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import { findGuest, readResources } from '../../core/guests/find.ts'
 import type {
   Guest,
@@ -98,8 +99,7 @@ export function refuseWithoutQuorum({ entries }: Pick<HaSite, 'entries'>, cluste
 }
 
 /** Any online node: its clock dates a job that runs on no node in particular. */
-export const someNode = ({ nodes }: Pick<HaSite, 'nodes'>): string =>
-  nodes.find(({ status }) => status === 'online')?.name ?? nodes[0]?.name ?? ''
+export const someNode = ({ nodes }: Pick<HaSite, 'nodes'>): string => nodes.find(isUp)?.name ?? nodes[0]?.name ?? ''
 
 /** The name of an affinity rule, if Proxmox accepts it. @throws Refused `ha-bad-name` */
 export function ruleName(given: string): string {

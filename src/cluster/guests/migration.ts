@@ -1,3 +1,4 @@
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { shellOptions } from '../../core/shell.ts'
 import type { TaskEnd } from '../../core/worker.ts'
@@ -34,7 +35,7 @@ export async function readMigrationFacts(
 
   const cpuFlags = new Map<string, string[]>()
   if ([...site.configs.values()].some(hasHostCpu)) {
-    const online = site.ha.nodes.filter(({ status }) => status === 'online')
+    const online = site.ha.nodes.filter(isUp)
     await requestEach(online, async ({ name }) =>
       cpuFlags.set(name, (await proxmox.hostStatus(name, { signal })).flags),
     )

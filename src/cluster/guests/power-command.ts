@@ -18,6 +18,7 @@ import { optionalField } from '../../core/message.ts'
 import { reads } from '../../core/needs.ts'
 import { formatDuration } from '../../core/time.ts'
 import type { JobRequest, Worker } from '../../core/worker.ts'
+import { describeStatus } from './describe-guest.ts'
 import {
   decidedOn,
   essentialsOf,
@@ -188,7 +189,7 @@ function planForGuest(
   // HA always stops a guest hard when the timeout ends.
   const force = args.force || (action === 'shutdown' && state.haManaged)
 
-  const before = guestStates[state.status]
+  const before = describeStatus(state.status, { guestStates })
   const after = guestStates[stateAfter[action]]
   const shows: Field[] = [
     { name: labels.node, value: node },

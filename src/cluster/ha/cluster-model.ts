@@ -1,3 +1,4 @@
+import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { ShutdownPolicy } from '../../proxmox/port.ts'
 import { parseConfig, storagesInUse } from '../guests/config/parse.ts'
 import { hasAgent } from '../guests/guest.ts'
@@ -113,7 +114,7 @@ export function modelCluster(site: SiteFacts): ClusterModel {
 
 function modelNode({ name, status, memory, maxMemory }: HaSite['nodes'][number], ha: HaSite): ModelNode {
   // Without statistics, as in the first seconds after its start, the status of an online node is `unknown`.
-  const online = status !== 'offline'
+  const online = !hasLeftCluster({ status })
   return { name, online, intake: judgeIntake(ha, name), memory, maxMemory }
 }
 

@@ -1,4 +1,5 @@
 /** Plans how guests return to a node after it was drained, that is, emptied for maintenance. */
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
@@ -74,7 +75,7 @@ export function planReturn(
 }
 
 function findReasonToStay(model: ClusterModel, guest: ModelGuest): Stay['why'] | undefined {
-  if (!model.nodes.some(({ name, online }) => name === guest.node && online)) return 'node-offline'
+  if (!listUpNodes(model.nodes).includes(guest.node)) return 'node-offline'
 
   const managed = model.managed.find(({ sid, wanted }) => sid === guest.sid && wanted !== 'ignored')
   if (managed?.state === 'error') return 'error'

@@ -1,4 +1,5 @@
 /** Plans how guests return to the nodes where they ran before a failure. */
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { MigrationFacts } from '../guests/migration.ts'
 import type { MoveFromNode } from '../nodes/maintenance/move-guests.ts'
 import { allowedNodes, effectsOfMove } from './affinity.ts'
@@ -76,7 +77,7 @@ function findEarlyReason(
   drainedNodes: readonly string[],
 ): FailbackReason | undefined {
   if (since !== 'unchanged') return since
-  if (!nodes.some(({ name, online }) => name === home && online)) return 'homeOffline'
+  if (!listUpNodes(nodes).includes(home)) return 'homeOffline'
   return drainedNodes.includes(home) ? 'homeDrained' : undefined
 }
 

@@ -1,3 +1,5 @@
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+
 /** Who votes in a cluster, and how many more nodes it can lose. */
 export interface Quorum {
   /** Votes of all nodes in corosync.conf, and of the QDevice. */
@@ -38,7 +40,7 @@ interface NodeVotes {
 /** Sums up the votes. A node of `votes` that is no member counts as offline. */
 export function computeQuorum({ quorate, members, votes, qdevice }: Voters): Quorum {
   const nodes = votes.length > 0 ? votes : members.map(({ name }) => ({ name, votes: 1 }))
-  const onlineNames = new Set(members.filter(({ online }) => online).map(({ name }) => name))
+  const onlineNames = new Set(listUpNodes(members))
   const onlineNodes = nodes.filter(({ name }) => onlineNames.has(name))
   const offline = nodes.filter(({ name }) => !onlineNames.has(name)).map(({ name }) => name)
 

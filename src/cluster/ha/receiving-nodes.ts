@@ -1,4 +1,5 @@
 /** Decides which nodes may receive guests. Everything that chooses, checks or predicts a target node asks here. */
+import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { ManagerStatus } from '../../proxmox/port.ts'
 
 /**
@@ -17,7 +18,7 @@ export interface IntakeFacts {
 export function judgeIntake({ nodes, manager }: IntakeFacts, name: string): Intake {
   const node = nodes.find((candidate) => candidate.name === name)
   // In the first seconds after its start, the status of an online node is `unknown`.
-  if (!node || node.status === 'offline') return 'offline'
+  if (!node || hasLeftCluster(node)) return 'offline'
 
   const haState = manager ? manager.nodes[name] : node.haState
   // The node's own HA service enters the mode one round before the manager notices.

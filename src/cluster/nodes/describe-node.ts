@@ -1,4 +1,5 @@
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import { fill } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
@@ -14,7 +15,7 @@ export function describeNodeState({ name, status }: Node, drains: readonly Drain
 }
 
 /** Whether the load of a node is current. An online node has none in its first seconds, or while its `pvestatd` hangs. */
-export const hasStatistics = ({ status, maxMemory }: Node): boolean => status === 'online' && maxMemory > 0
+export const hasStatistics = (node: Node): boolean => isUp(node) && node.maxMemory > 0
 
 const nodeTones: Record<Node['status'], Tone> = { online: 'good', offline: 'bad', unknown: 'unknown' }
 
@@ -27,7 +28,7 @@ function nodeCpuCell({ cpu, cpus }: Node, { labels }: Words): Cell {
 export function nodeRow(node: Node, drains: readonly DrainedNode[], words: Words): (string | Cell)[] {
   const state = { text: describeNodeState(node, drains, words), tone: nodeTones[node.status] }
   const isDrained = drains.some((drain) => drain.node === node.name)
-  if (isDrained && node.status === 'online') state.tone = 'warning'
+  if (isDrained && isUp(node)) state.tone = 'warning'
 
   if (!hasStatistics(node)) return [node.name, state, words.say.unknown, words.say.unknown, '']
   const memory = usageCell(node.memory, node.maxMemory)

@@ -1,4 +1,5 @@
 /** Reads the hardware, network, repositories and clocks of the nodes, for `node check`. */
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { seenNow } from '../../core/guests/find.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { present } from '../../proxmox/replies/parse.ts'
@@ -24,7 +25,7 @@ export async function readNodes(
     orUndefined(proxmox.qdevice({ signal })),
   ])
 
-  const onlineNames = nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
+  const onlineNames = listUpNodes(nodes)
   const nodeDetails = await Promise.all(
     onlineNames.map((name) =>
       readNode(proxmox, name, { withDiskHealth: name === withDiskHealth }, deriveSignal(signal)),

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../core/args.ts'
 import { asDetail } from '../../core/cards/marks.ts'
 import { type Aliases, type Command, defineCommand, type Phrases, run } from '../../core/command.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import { findNode, readResources } from '../../core/guests/find.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
@@ -71,9 +72,7 @@ export function nodePowerCommand(
       const { power } = words.hosts
       const { nodes } = await readResources(proxmox, signal)
       const node = findNode(nodes, args.node, cluster).name
-      const otherNodes = nodes
-        .filter(({ name, status }) => name !== node && status === 'online')
-        .map(({ name }) => name)
+      const otherNodes = nodes.filter((member) => member.name !== node && isUp(member)).map(({ name }) => name)
 
       const [{ site, impact, cephLoss, objections }, wakeAddress] = await Promise.all([
         readNodeStop(proxmox, { node, kind: action }, signal),

@@ -1,3 +1,4 @@
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
 import { computeQuorum } from '../ha/quorum.ts'
@@ -35,7 +36,7 @@ export async function readNodeState(proxmox: ProxmoxPort, node: string, { isAlon
   if (!status) return { online: false, lacksApi: false, quorate: false, votes: 0, expected: 1 }
 
   const quorum = computeQuorum(await readVotersOf(status, proxmox, { avoid: [node] }))
-  const isSeenOnline = status.members.some(({ name, online }) => name === node && online)
+  const isSeenOnline = listUpNodes(status.members).includes(node)
   const hostStatus = isSeenOnline ? await proxmox.hostStatus(node).catch(() => undefined) : undefined
 
   const state: NodeState = {

@@ -1,3 +1,4 @@
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
@@ -35,7 +36,7 @@ export class WakeAddresses {
   /** Reads the online nodes that are new, and some of the others in turn. What is known of a node that does not answer is kept. */
   async refresh(cluster: string, proxmox: Proxmox, signal: AbortSignal): Promise<void> {
     const { members } = await proxmox.clusterStatus({ signal })
-    const online = members.filter(({ online }) => online).map(({ name }) => name)
+    const online = listUpNodes(members)
 
     await requestEach(this.#takeTurn(cluster, online), (name) =>
       proxmox.wakeAddress(name, { signal }).then(

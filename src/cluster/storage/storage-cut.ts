@@ -1,3 +1,4 @@
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import { listNamesWithSameData } from './storage-compare.ts'
 import { readState } from './storage-reach.ts'
@@ -31,7 +32,7 @@ export async function readCut(
 ): Promise<StorageCut> {
   const section = sections.find((candidate) => candidate.storage === storage)
   const isAllowed = (node: string) => section && !section.disabled && (section.nodes?.includes(node) ?? true)
-  const allowedNodes = nodes.filter(({ name, status }) => status === 'online' && isAllowed(name))
+  const allowedNodes = nodes.filter((member) => isUp(member) && isAllowed(member.name))
   const answers = await Promise.all(
     allowedNodes.map(async ({ name }) => ((await readState(proxmox, name, storage)).active ? [name] : [])),
   )

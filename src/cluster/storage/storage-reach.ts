@@ -2,6 +2,7 @@
 
 import { formatSize } from '../../core/args.ts'
 import { percentOf } from '../../core/cards/marks.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import { fill } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
@@ -48,7 +49,7 @@ export async function readReach(
       .filter(({ name }) => allowedNodes?.includes(name) ?? true)
       .map(async ({ name, status }) => ({
         node: name,
-        state: status === 'online' ? await waitUntilActive(name) : { active: false, line: texts.offline },
+        state: isUp({ status }) ? await waitUntilActive(name) : { active: false, line: texts.offline },
       })),
   )
 

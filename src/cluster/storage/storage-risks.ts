@@ -1,3 +1,4 @@
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import { fill, type Values } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig, StorageOnNode } from '../../proxmox/port.ts'
@@ -97,7 +98,7 @@ export function unreachedOn(
   nodes: readonly string[],
   site: { nodes: Nodes; storages: readonly StorageOnNode[] },
 ): string[] {
-  const online = site.nodes.filter(({ name, status }) => status === 'online' && nodes.includes(name))
+  const online = site.nodes.filter((member) => isUp(member) && nodes.includes(member.name))
   return site.storages
     .filter((entry) => entry.storage === storage && entry.status !== 'available')
     .map(({ node }) => node)
@@ -132,7 +133,7 @@ export async function redundancyRisks(
     .filter(({ disabled, shared }) => !disabled && !shared)
     .flatMap((section) =>
       nodes
-        .filter(({ name, status }) => status === 'online' && (section.nodes?.includes(name) ?? true))
+        .filter((member) => isUp(member) && (section.nodes?.includes(member.name) ?? true))
         .map(({ name }) => readDiskRisks(proxmox, section, name, signal)),
     )
   return (await Promise.all(risks)).flat()

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { Refused } from '../../core/errors.ts'
+import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { PveError } from '../../proxmox/errors.ts'
@@ -50,7 +51,7 @@ export async function readConfigs(
 
 /** A call about a guest on an offline node can take longer to fail than a plan may take. */
 export function withoutOfflineNodes(guests: readonly Guest[], nodes: readonly Node[]): Guest[] {
-  const offline = new Set(nodes.filter(({ status }) => status === 'offline').map(({ name }) => name))
+  const offline = new Set(listAbsentNodes(nodes))
   return guests.filter(({ node }) => !offline.has(node))
 }
 

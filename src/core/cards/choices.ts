@@ -1,4 +1,5 @@
 import type { ArgFacts } from '../args.ts'
+import { listUpNodes } from '../evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
@@ -58,8 +59,7 @@ function listGuests({ guests }: Resources, only: ArgFacts['only']): Choice[] {
   })
 }
 
-const listOnlineNodes = ({ nodes }: Resources): string[] =>
-  nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
+const listOnlineNodes = ({ nodes }: Resources): string[] => listUpNodes(nodes)
 
 const listStorages = ({ storages }: Resources, wantedContent: readonly string[]): string[] =>
   storages

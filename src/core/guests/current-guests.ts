@@ -1,3 +1,4 @@
+import { listUpNodes } from '../evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import { readFromNodes } from './find.ts'
 
@@ -45,7 +46,7 @@ function findDoubtfulGuests({ guests, nodes }: Resources, tasks: readonly Task[]
     if (!last || task.starttime > last.starttime) lastTaskByVmid.set(Number(task.id), task)
   }
 
-  const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const online = new Set(listUpNodes(nodes))
   return guests.filter((guest) => {
     const task = lastTaskByVmid.get(guest.vmid)
     return task !== undefined && online.has(guest.node) && isStopped(guest) !== stoppingTask.test(task.type)

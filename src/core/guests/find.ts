@@ -1,4 +1,5 @@
 import { Refused } from '../errors.ts'
+import { isUp, listUpNodes } from '../evidence/node-liveness.ts'
 import { requestEach } from '../parallel.ts'
 import { closestMatches } from '../parsing/closest-matches.ts'
 import type { ProxmoxPort } from '../ports.ts'
@@ -31,7 +32,7 @@ const mayBeJustCreated = ({ name, uptime }: Guest): boolean =>
   uptime <= statisticsIntervalSeconds && /^(?:VM |CT ?)\d+$/.test(name)
 
 async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promise<Resources> {
-  const online = new Set(resources.nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const online = new Set(listUpNodes(resources.nodes))
   const isNew = (guest: Guest): boolean => online.has(guest.node) && (hasNoStatistics(guest) || mayBeJustCreated(guest))
   const byVmid = await readFromNodes(proxmox, resources.guests.filter(isNew))
 
@@ -133,7 +134,7 @@ export function findNode<N extends { name: string; status: string }>(
   cluster: string,
 ): N {
   const node = findAnyNode(nodes, given, cluster)
-  if (node.status !== 'online') throw new Refused('node-offline', { node: node.name })
+  if (!isUp(node)) throw new Refused('node-offline', { node: node.name })
   return node
 }
 
@@ -142,7 +143,7 @@ export function seenNow<S extends { node: string; status: 'available' | 'unknown
   storages: readonly S[],
   nodes: readonly { name: string; status: string }[],
 ): S[] {
-  const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const online = new Set(listUpNodes(nodes))
   return storages.map((storage) => (online.has(storage.node) ? storage : { ...storage, status: 'unknown' }))
 }
 

@@ -2,6 +2,7 @@
  * Which guest had a VMID at which time. Proxmox gives a free VMID to the next guest, and a container has no id of its own, so
  * guests are told apart by the tasks that deleted, created and restored them. All times are seconds on the cluster's clock.
  */
+import { hasLeftCluster, isUp } from '../evidence/node-liveness.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
@@ -49,9 +50,9 @@ async function readSucceededTasks(
   if (vmids.length === 1) filter.vmid = vmids[0]!
 
   const guestsNode = guests.find(({ vmid }) => vmid === filter.vmid)?.node
-  const online = nodes.filter(({ status }) => status !== 'offline')
+  const online = nodes.filter((node) => !hasLeftCluster(node))
   const lists = await requestEach(online, ({ name, status }) => {
-    if (name === guestsNode && status === 'online') return proxmox.tasks(name, filter)
+    if (name === guestsNode && isUp({ status })) return proxmox.tasks(name, filter)
     return proxmox.tasks(name, filter, { timeoutMs: otherNodeTimeoutMs }).catch(() => [])
   })
 

@@ -1,5 +1,6 @@
 /** Keeps buttons, orders and jobs on the guests and snapshots that people saw. See docs/guide/backups.md, "Reused VMIDs". */
 import { Refused } from '../errors.ts'
+import { hasLeftCluster } from '../evidence/node-liveness.ts'
 import type { Message } from '../message.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
@@ -48,7 +49,7 @@ async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise
   const refusals = await requestEach(guests, async (guest) => {
     const { vmid, name, node } = guest
     const events = eventsByVmid.get(vmid)!
-    const isOffline = resources.nodes.some((row) => row.name === node && row.status === 'offline')
+    const isOffline = resources.nodes.some((row) => row.name === node && hasLeftCluster(row))
 
     // A busy node drops old tasks from its list, but a VM also records its creation itself.
     const needsConfig = events.length === 0 && guests.length === 1 && !isOffline

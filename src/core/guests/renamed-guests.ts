@@ -1,4 +1,5 @@
 import { Refused } from '../errors.ts'
+import { listUpNodes } from '../evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import { readFromNodes } from './find.ts'
 
@@ -28,7 +29,7 @@ export async function retryWithCurrentNames<T>(
 
 async function withCurrentNames(proxmox: ProxmoxPort): Promise<ProxmoxPort> {
   const resources = await proxmox.resources()
-  const online = new Set(resources.nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const online = new Set(listUpNodes(resources.nodes))
   const current = await readFromNodes(
     proxmox,
     resources.guests.filter(({ node }) => online.has(node)),

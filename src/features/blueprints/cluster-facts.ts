@@ -3,6 +3,7 @@ import { readStartFacts, type StartFacts } from '../../cluster/ha/prediction/sta
 import { inspectLun, type Lun } from '../../cluster/storage/lun.ts'
 import { readConfigs, withoutOfflineNodes } from '../../cluster/storage/storage-users.ts'
 import { Refused } from '../../core/errors.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig, Version } from '../../proxmox/port.ts'
 import type { Blueprint } from './schema.ts'
 
@@ -82,7 +83,7 @@ async function readBridges(
   signal: AbortSignal,
 ): Promise<ClusterFacts['bridges']> {
   const missing = wanted.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
-  const nodes = ha.nodes.filter(({ name, status }) => status === 'online' && missing.some(({ node }) => node === name))
+  const nodes = ha.nodes.filter((member) => isUp(member) && missing.some(({ node }) => node === member.name))
   return new Map(
     await Promise.all(nodes.map(async ({ name }) => [name, await proxmox.bridges(name, { signal })] as const)),
   )
@@ -106,7 +107,7 @@ async function readFiles(proxmox: Proxmox, { guests, downloads }: Blueprint, { h
 async function readLuns(proxmox: Proxmox, blueprint: Blueprint, { ha, storages }: Basics, signal: AbortSignal) {
   const storageExists = (id: string) => storages.some(({ storage }) => storage === id)
   const requests = blueprint.storage.map(async ({ id, base, vg, nodes }): Promise<[string, Lun | Refused][]> => {
-    const node = ha.nodes.find(({ name, status }) => status === 'online' && (nodes?.includes(name) ?? true))?.name
+    const node = ha.nodes.find((member) => isUp(member) && (nodes?.includes(member.name) ?? true))?.name
     if (storageExists(id) || base === undefined || vg === undefined || node === undefined) return []
 
     const baseStorage = base.slice(0, base.indexOf(':'))

@@ -3,6 +3,7 @@ import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import { createLine, driversAmong, type Preset, wantsDrivers } from '../../cluster/guests/create/presets.ts'
 import { chooseBridge } from '../../cluster/guests/network.ts'
 import { formatSize, parseSize } from '../../core/args.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { GuestConfig } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import { downloadVolid } from './downloads.ts'
@@ -75,7 +76,7 @@ function compareVm(title: StepTitle, vm: BlueprintVm, config: GuestConfig): Step
 /** The node must be online, or be added to the cluster by an earlier step. */
 function checkNode({ node }: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): Reason | undefined {
   const existing = current.ha.nodes.find(({ name }) => name === node)
-  const isUsable = existing ? existing.status === 'online' : listClusterNodes(blueprint).includes(node)
+  const isUsable = existing ? isUp(existing) : listClusterNodes(blueprint).includes(node)
   return isUsable ? undefined : { code: 'no-node', values: { node } }
 }
 

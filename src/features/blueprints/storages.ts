@@ -8,6 +8,7 @@ import {
   storageParams,
 } from '../../cluster/storage/storage-params.ts'
 import { formatSize } from '../../core/args.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { StorageConfig } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
@@ -72,7 +73,7 @@ function buildJob(wanted: BlueprintStorage, node: string, lun: Lun | undefined):
 /** Prefers an online node that gets the storage. Without one, it takes a node that the blueprint adds. */
 function chooseNode({ nodes }: BlueprintStorage, blueprint: Blueprint, current: ClusterFacts): string {
   const getsStorage = (name: string) => nodes === undefined || nodes.includes(name)
-  const online = current.ha.nodes.find(({ name, status }) => status === 'online' && getsStorage(name))
+  const online = current.ha.nodes.find((member) => isUp(member) && getsStorage(member.name))
   return online?.name ?? nodes?.[0] ?? blueprint.cluster?.first ?? ''
 }
 

@@ -1,6 +1,7 @@
 /** The checks of `doctor` for a cluster: its endpoints and certificates, quorum, clocks and API tokens. */
 import { held, type TokenLook, type TokenRights } from '../../cluster/access/rights.ts'
 import { hostOf } from '../../config/address.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import { quoteForShell, shellLine } from '../../core/shell.ts'
 import type { CertificateLook } from '../../proxmox/http/certificate.ts'
 import type { ClusterStatus, Proxmox, Version } from '../../proxmox/port.ts'
@@ -93,7 +94,7 @@ export function quorumCheck(status: ClusterStatus | Error, say: Say): Found {
   if (!cluster) return result('pass', what, say('lone'))
 
   const count = members.length
-  const online = members.filter((member) => member.online).length
+  const online = members.filter(isUp).length
   if (!cluster.quorate) return result('fail', what, say('notQuorate', { online, count }), 'pvecm status')
   const found = say('quorate', { online, count })
   return online === count ? result('pass', what, found) : result('warn', what, found, 'pvecm status')

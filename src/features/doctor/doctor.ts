@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import type { Fault } from '../../config/faults.ts'
 import type { Catalogue } from '../../core/catalogue.ts'
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Language } from '../../core/language.ts'
 import { needsOf, type TokenKind } from '../../core/needs.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
@@ -115,7 +116,7 @@ async function examineCluster(
   ])
 
   const members = status instanceof Error ? [] : status.members
-  const online = members.filter((member) => member.online).map((member) => member.name)
+  const online = listUpNodes(members)
 
   const clusterChecks = [...endpoints, quorumCheck(status, say)]
   if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, say))

@@ -5,6 +5,7 @@ import { type Impact, predictNodeLoss } from '../../cluster/ha/prediction/impact
 import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
 import type { DrillMeans } from '../../cluster/nodes/power-device.ts'
 import { readCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
 import { type Check, checkNodeFault, checkStorageFault, type Surroundings } from './check.ts'
@@ -133,7 +134,7 @@ export async function readDrillFacts(
 
 /** An online node that does not fail in the drill, if there is one. Its clock dates the drill. */
 export const findOtherNode = (nodes: readonly { name: string; status: string }[], node: string): string =>
-  nodes.find(({ name, status }) => name !== node && status === 'online')?.name ?? node
+  nodes.find((member) => member.name !== node && isUp(member))?.name ?? node
 
 /** Whether no other node answers Quorum: without this one nobody could see the cluster. */
 export async function isOnlyWayIn(proxmox: ProxmoxPort, node: string, signal: AbortSignal): Promise<boolean> {

@@ -1,6 +1,7 @@
 /** The brief: a scheduled card with the state of a cluster and the findings of its health checks. */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import type { DispatchServices } from '../../core/events.ts'
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { fill } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { holds } from '../../core/roles.ts'
@@ -61,7 +62,7 @@ async function countCluster(services: DispatchServices, cluster: string): Promis
   const incidents = await services.incidents.list({ cluster, live: true, most: 1000 })
 
   // Proxmox goes on listing the guests of a failed node as running for a while.
-  const onlineNodes = nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
+  const onlineNodes = listUpNodes(nodes)
   const running = guests.filter(({ status, node }) => status === 'running' && onlineNodes.includes(node))
 
   return {

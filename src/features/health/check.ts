@@ -1,5 +1,4 @@
 import type { Language, Values } from '../../core/language.ts'
-import { redact } from '../../core/redact.ts'
 import type { Services } from '../../core/services.ts'
 import type { Guest, GuestConfig, GuestSnapshot, Proxmox, Resources } from '../../proxmox/port.ts'
 import type { Unknown } from './unknown.ts'
@@ -87,10 +86,3 @@ export const findingId = ({ kind, subject }: Finding): string => `${kind} ${subj
 
 /** The VMID, node or storage that a result is about. */
 export const ownerOf = ({ subject }: Result): string => subject.split('/')[0]!
-
-/** A text of Proxmox or of a device, fit for a line of a card. */
-export const quote = (text: string): string =>
-  redact(text)
-    .replace(/[\s`]+/g, ' ')
-    .trim()
-    .slice(0, 120)

@@ -1,3 +1,4 @@
+import { hasLeftCluster, listRemainingNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { mapParallel } from '../../core/parallel.ts'
 import type { Services } from '../../core/services.ts'
@@ -58,7 +59,7 @@ export async function runChecks(
     cluster,
     signal,
     resources,
-    onlineNodes: resources.nodes.filter(({ status }) => status !== 'offline').map(({ name }) => name),
+    onlineNodes: listRemainingNodes(resources.nodes),
     nowSeconds,
     readNodeVersion: shareNodeVersions(gatedProxmox),
   }
@@ -115,7 +116,7 @@ function listSteps(context: CheckContext): Step[] {
         key: `${check.id} ${name}`,
         check,
         subject: name,
-        isOffline: status === 'offline',
+        isOffline: hasLeftCluster({ status }),
         run: () => check.checkNode!(context, name),
       })),
   )

@@ -3,6 +3,7 @@ import { describeQuorum } from '../../cluster/ha/prediction/outlook.ts'
 import { computeQuorum, parseQdevice } from '../../cluster/ha/quorum.ts'
 import { formatSize } from '../../core/args.ts'
 import { nearlyFullPercent } from '../../core/cards/marks.ts'
+import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import { shortJobId } from '../../core/job-id.ts'
 import { fill, type Locale, type Values } from '../../core/language.ts'
 import type { Field, State, Tone } from '../../core/message.ts'
@@ -114,7 +115,7 @@ function describeNodes(nodes: readonly Node[], status: 'offline' | 'unknown', { 
   if (names.length === 0) return []
 
   const listed = names.length > maxNodesInTitle ? say('manyNodes', { count: names.length }) : names.join(', ')
-  return [say(status === 'offline' ? 'offline' : 'unknownNodes', { nodes: listed })]
+  return [say(hasLeftCluster({ status }) ? 'offline' : 'unknownNodes', { nodes: listed })]
 }
 
 export function quorumLine(
@@ -153,7 +154,7 @@ export function haLine(ha: HaEntry[] | undefined, nodes: readonly Node[], quorum
   if (guests.length === 0 && !manager) return { name, value: say('noHa'), state: 'ok', weight: 'detail' }
 
   const inError = guests.filter(({ state, crmState }) => (crmState ?? state) === 'error')
-  const isOffline = nodes.some((node) => node.name === manager?.node && node.status === 'offline')
+  const isOffline = nodes.some((node) => node.name === manager?.node && hasLeftCluster(node))
   const isStale = /old timestamp|dead/.test(manager?.status ?? '')
 
   const offlineText = quorum.state === 'failed' ? 'managerWithoutQuorum' : 'managerOffline'

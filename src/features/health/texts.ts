@@ -1,3 +1,4 @@
+import { reasonTexts } from '../../core/evidence/observed.ts'
 import type { Bilingual } from '../../core/language.ts'
 
 const en = {
@@ -33,10 +34,7 @@ const en = {
   unreadCluster: 'the cluster could not be read',
   unreadNext: 'To find the cause: `/pve doctor`',
   reasons: {
-    privilege: 'the token lacks {detail}. See `/pve doctor`',
-    offline: 'the node is offline.',
-    'no-answer': 'no usable answer arrived in time.',
-    error: 'Proxmox answered "{detail}".',
+    ...reasonTexts.en,
     'no-smart': 'no SMART data, as with virtual disks and many RAID controllers.',
     implausible: 'implausible SMART value ({detail}). Check it on the node with smartctl.',
     'unread-storage': 'the storage {detail} cannot be read.',
@@ -83,10 +81,7 @@ export const texts: Bilingual<typeof en> = {
     unreadCluster: 'no se pudo leer el clúster',
     unreadNext: 'Para encontrar la causa: `/pve doctor`',
     reasons: {
-      privilege: 'al token le falta {detail}. Consulta `/pve doctor`',
-      offline: 'el nodo está fuera de línea.',
-      'no-answer': 'no llegó a tiempo una respuesta válida.',
-      error: 'Proxmox respondió «{detail}».',
+      ...reasonTexts.es,
       'no-smart': 'sin datos SMART, como ocurre con discos virtuales y muchas controladoras RAID.',
       implausible: 'valor SMART sin sentido ({detail}). Revísalo en el nodo con smartctl.',
       'unread-storage': 'no se puede leer el almacenamiento {detail}.',

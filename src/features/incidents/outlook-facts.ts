@@ -2,6 +2,7 @@ import { type HaSite, sidOf } from '../../cluster/guests/ha-state.ts'
 import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/outlook.ts'
 import { type Intake, judgeIntake } from '../../cluster/ha/receiving-nodes.ts'
+import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { Incident } from './incidents.ts'
 import { isOutage } from './outage.ts'
 
@@ -10,7 +11,7 @@ type Guest = HaSite['guests'][number]
 /** What the cluster says of a node, for its outlook. */
 export function outlookNode({ nodes, entries, manager }: HaSite, name: string): OutlookNode {
   // In the first seconds after its start, the status of an online node is `unknown`.
-  if (nodes.some((node) => node.name === name && node.status !== 'offline')) return { name, state: 'online' }
+  if (nodes.some((node) => node.name === name && !hasLeftCluster(node))) return { name, state: 'online' }
 
   const outlook: OutlookNode = {
     name,

@@ -1,4 +1,5 @@
 import { sidOf } from '../../cluster/guests/ha-state.ts'
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { PveError } from '../../proxmox/errors.ts'
 import type { CallOptions, ClusterStatus, Guest, Proxmox, Task } from '../../proxmox/port.ts'
 import type { ObservedGuest } from './affected.ts'
@@ -82,8 +83,7 @@ export async function readCluster(
 
 const hasQuorum = ({ cluster }: ClusterStatus): boolean => cluster?.quorate ?? true
 
-const listOnlineNodes = ({ members }: ClusterStatus): string[] =>
-  members.filter(({ online }) => online).map(({ name }) => name)
+const listOnlineNodes = ({ members }: ClusterStatus): string[] => listUpNodes(members)
 
 function sendTo({ members }: ClusterStatus, options: CallOptions): CallOptions {
   const local = members.find((member) => member.local)

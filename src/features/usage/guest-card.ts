@@ -1,4 +1,5 @@
 /** The card of `top` for one guest: what it waits for, who else uses that, and what ran at the time. */
+import { describeStatus } from '../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../cluster/guests/guest.ts'
 import type { UsageChart } from '../../cluster/guests/usage-chart.ts'
 import { cellToField, percentOf, usageCell } from '../../core/cards/marks.ts'
@@ -96,7 +97,7 @@ const explainButton = (guest: Guest, reader: Reader): Action =>
 /** For a guest that is stopped, paused or frozen, and for a template. */
 export function describeIdleGuest(guest: Guest, reader: Reader): Answer {
   const { texts, words } = reader
-  const state = words.guestStates[guest.status]
+  const state = describeStatus(guest.status, words)
   const isOff = guest.template || guest.status === 'stopped'
   return {
     title: fill(isOff ? texts.titles.notRunning : texts.titles.inState, { subject: guestTitle(guest), state }),

@@ -1,6 +1,7 @@
 /** Reads what nodes and guests use now. It takes one request for each of the busiest nodes, and none for a guest. */
 import { hasStatistics } from '../../cluster/nodes/describe-node.ts'
 import { MiB } from '../../core/args.ts'
+import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest, GuestRef, Node, NodeUsageSample, Proxmox, Task, UsageSample } from '../../proxmox/port.ts'
 import { type CounterReading, computeRates, type Rates } from './counters.ts'
@@ -63,7 +64,7 @@ export async function readUsage(
 
   const signal = AbortSignal.timeout(timeoutMs)
   const readNode = async (node: Node): Promise<NodeUsage> => {
-    if (node.status === 'offline') return { node, statistics: 'offline', history: [] }
+    if (hasLeftCluster(node)) return { node, statistics: 'offline', history: [] }
     if (!busiestNodes.includes(node)) {
       return { node, statistics: hasStatistics(node) ? 'current' : 'missing', history: [], isSkipped: true }
     }
@@ -91,7 +92,7 @@ function rankNodes(
     const diskShare = (diskRateByNode.get(name) ?? 0) / busyDiskBytesPerSecond
     return cpu + memoryShare + diskShare
   }
-  return nodes.filter(({ status }) => status !== 'offline').sort((a, b) => measureLoad(b) - measureLoad(a))
+  return nodes.filter((node) => !hasLeftCluster(node)).sort((a, b) => measureLoad(b) - measureLoad(a))
 }
 
 /** When pvestatd hangs, Proxmox goes on listing its last figures for five minutes. Only the history shows that they are old. */

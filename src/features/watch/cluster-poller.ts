@@ -1,3 +1,4 @@
+import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
 import { readBackupResults } from './backup-results.ts'
@@ -160,7 +161,7 @@ export class ClusterPoller {
   /** In a larger cluster, several nodes can be cut off while the others have quorum. Looks for one of the others. */
   async #findMajority(minorities: readonly ClusterSnapshot[], time: PollTime): Promise<ClusterSnapshot | undefined> {
     const members = minorities.flatMap(({ status }) => status?.members ?? [])
-    const avoid = [...new Set(members.filter(({ online }) => online).map(({ name }) => name))]
+    const avoid = [...new Set(listUpNodes(members))]
     const nodeCount = new Set(members.map(({ name }) => name)).size
     if (avoid.length * 2 > nodeCount || minorities.length >= nodeCount) return undefined
 
@@ -217,7 +218,7 @@ export class ClusterPoller {
 
   /** A node knows the jobs of its own guests only, so the online nodes are asked in turn. */
   async #requestReplication(call: CallOptions, snapshot: ClusterSnapshot): Promise<Partial<ClusterSnapshot>> {
-    const online = (snapshot.status?.members ?? []).filter((member) => member.online)
+    const online = (snapshot.status?.members ?? []).filter(isUp)
     const node = online[this.#replicationTurn++ % Math.max(1, online.length)]?.name
     if (node === undefined) return {}
     return { replication: { node, jobs: await this.#options.proxmox.replication(node, call) } }

@@ -1,10 +1,15 @@
 import { z } from 'zod'
 import { Flag, Num, present, Text } from './parse.ts'
 
+type CommonStatus = 'running' | 'stopped' | 'paused' | 'suspended' | 'prelaunch' | 'io-error' | 'unknown'
+
+/** QEMU has more states than the common ones. Their words are kept, so that cards can show them; `judgeGuest` says what each means. */
+export type GuestStatus = CommonStatus | (string & z.$brand<'OtherStatus'>)
+
 export const GuestStatus = z
-  .enum(['running', 'stopped', 'paused', 'suspended', 'prelaunch', 'io-error', 'unknown'])
-  .catch('unknown')
-export type GuestStatus = z.output<typeof GuestStatus>
+  .string()
+  .regex(/^[\w-]{1,40}$/)
+  .catch('unknown') as z.ZodType<GuestStatus>
 
 /** `GET …/config`: Proxmox's own keys; `digest` goes back with a change. */
 export type GuestConfig = Record<string, string> & { digest?: string }
@@ -31,8 +36,6 @@ export interface GuestState {
 }
 
 /** Proxmox calls each VM with a process `running`; whether it works shows in `qmpstatus`. */
-const notWorking: ReadonlySet<string> = new Set(['paused', 'suspended', 'prelaunch', 'io-error'])
-
 export const GuestStateReply: z.ZodType<GuestState> = z
   .object({
     status: GuestStatus,
@@ -45,7 +48,7 @@ export const GuestStateReply: z.ZodType<GuestState> = z
   .transform(({ status, qmpstatus, ha, ...row }) =>
     present({
       ...row,
-      status: notWorking.has(qmpstatus) ? GuestStatus.parse(qmpstatus) : status,
+      status: status === 'running' && qmpstatus !== '' ? GuestStatus.parse(qmpstatus) : status,
       haManaged: ha?.managed ?? false,
     }),
   )

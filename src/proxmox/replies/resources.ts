@@ -17,6 +17,8 @@ export interface Guest {
   name: string
   node: string
   status: GuestStatus
+  /** Set by `markOpenStarts` if its newest start task has not succeeded. */
+  openStart?: 'running' | 'failed'
   template: boolean
   /** Bytes. */
   maxMemory: number

@@ -1,6 +1,7 @@
 /** Lists and finds the tasks that Proxmox's nodes have run, for the `task` commands. */
 import { createHash } from 'node:crypto'
 import { Refused } from '../../core/errors.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import { findGuest, findNode } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Words } from '../../core/ports.ts'
@@ -50,7 +51,7 @@ export async function readTasks(
   filter: Filter,
 ): Promise<{ tasks: Task[]; unreadNodes: string[] }> {
   const lists = await requestEach(nodes, async ({ name, status }) => {
-    if (status !== 'online') return 'unread'
+    if (!isUp({ status })) return 'unread'
     return proxmox
       .tasks(name, { source: 'all', ...filter }, { timeoutMs: nodeTimeoutMs })
       .catch(() => 'unread' as const)

@@ -12,6 +12,7 @@ import {
   crashGuest,
   freezeOnFullStorage,
   freezeVm,
+  haltVm,
   killGuestForMemory,
   rebootFromInside,
   shutDownFromInside,
@@ -27,6 +28,7 @@ const GUEST_FAULTS: Record<string, (sim: SimCluster, vmid: number) => void> = {
   reboot: rebootFromInside,
   vanish: vanishGuest,
   'io-error': freezeVm,
+  'internal-error': haltVm,
   'full-storage': freezeOnFullStorage,
 }
 

@@ -92,6 +92,11 @@ export function freezeVm(sim: SimCluster, vmid: number): void {
   setQmpStatus(findRunningVm(sim, vmid).place, vmid, 'io-error')
 }
 
+/** KVM fails to run an instruction, and QEMU halts the VM. Its process stays. */
+export function haltVm(sim: SimCluster, vmid: number): void {
+  setQmpStatus(findRunningVm(sim, vmid).place, vmid, 'internal-error')
+}
+
 /** Fills the storage of the VM's first disk and returns its name. Other guests on it go on, as if they did not write. */
 export function freezeOnFullStorage(sim: SimCluster, vmid: number): string {
   const { place, process } = findRunningVm(sim, vmid)

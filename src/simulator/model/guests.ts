@@ -55,7 +55,7 @@ export interface GuestProcess {
   startedAt: number
   /** When its system booted, if that was in an earlier process from which a live migration has brought it. */
   bootedAt?: number | undefined
-  qmpstatus: 'running' | 'paused' | 'prelaunch' | 'suspended' | 'io-error'
+  qmpstatus: 'running' | 'paused' | 'prelaunch' | 'suspended' | 'io-error' | 'internal-error'
   /** The configuration it was started with, plus what was hot-plugged: `?current=1`. */
   keys: ConfigKeys
   lock?: string

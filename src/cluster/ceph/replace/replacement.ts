@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { formatSize } from '../../../core/args.ts'
 import { Refused } from '../../../core/errors.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
@@ -55,7 +56,7 @@ export async function planReplacement(
 
   const osd = findOsd(facts.osds, given.osd)
   const placements = requirePoolsOn(facts, osd, language)
-  const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+  const onlineNodes = listUpNodes(members)
   if (!onlineNodes.includes(osd.node)) throw new Refused('node-offline', { node: osd.node })
   const flag = (await proxmox.cephFlags(options)).find((name) => pausingFlags.includes(name))
   if (flag) throw new Refused('ceph-recovery-paused', { flag })

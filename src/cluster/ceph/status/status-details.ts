@@ -1,3 +1,4 @@
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { CallOptions, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
 import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
@@ -24,7 +25,7 @@ const maxStorageCount = 4
 /** Reads the OSDs and the usage of the storages, which the status of Ceph does not include. */
 export async function readDetails(proxmox: Proxmox, status: CephStatus, options: CallOptions): Promise<CephDetails> {
   const [{ members }, resources] = await Promise.all([proxmox.clusterStatus(options), proxmox.resources(options)])
-  const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+  const onlineNodes = listUpNodes(members)
 
   const rows = resources.storages.filter(({ node }) => onlineNodes.includes(node))
   const [osds, storages] = await Promise.all([

@@ -1,4 +1,5 @@
 import { Refused } from '../../../core/errors.ts'
+import { isUp } from '../../../core/evidence/node-liveness.ts'
 import { findNode } from '../../../core/guests/find.ts'
 import type { Node, Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
 import { findIso, type Iso, isIsoNamed, isosOn, nodesWithIso } from '../../storage/iso.ts'
@@ -28,7 +29,7 @@ export async function chooseNode(
   required: Requirements,
   { given, cluster, closed }: { given: string | undefined; cluster: string; closed: ClosedNodes },
 ): Promise<{ node: Node; iso?: Iso }> {
-  const online = resources.nodes.filter(({ status }) => status === 'online')
+  const online = resources.nodes.filter(isUp)
   let candidates: Node[]
   if (given === undefined) {
     const largeEnough = listLargeEnough(online, required, cluster)

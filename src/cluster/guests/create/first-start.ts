@@ -7,6 +7,7 @@ import type { Words } from '../../../core/ports.ts'
 import { quoteForShell } from '../../../core/shell.ts'
 import { inRound, type Results } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
+import { describeStatus } from '../describe-guest.ts'
 import { runTask, taskType, type WithSteps } from '../guest-job.ts'
 import { readAddresses } from '../network.ts'
 import { chosenVmids } from './create-guest.ts'
@@ -37,7 +38,7 @@ export async function readStartedState(
 ): Promise<Field> {
   const { status } = await proxmox.guestState(guest)
   if (status === 'stopped') throw new Refused('stopped-after-start', { vmid: guest.vmid })
-  return { name: words.labels.status, value: words.guestStates[status] }
+  return { name: words.labels.status, value: describeStatus(status, words) }
 }
 
 /** The guest's state as Proxmox shows it now, its address, and how to log in. @throws Refused `stopped-after-start` */

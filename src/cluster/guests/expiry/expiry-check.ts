@@ -1,6 +1,7 @@
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { Refused } from '../../../core/errors.ts'
 import type { DispatchServices } from '../../../core/events.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents } from '../../../core/guests/guest-history.ts'
 import { dateButtons } from '../../../core/guests/guest-identity.ts'
 import { fill } from '../../../core/language.ts'
@@ -56,7 +57,7 @@ async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { c
   const proxmox = clusters.get(expiries[0]!.order.cluster)
   const { guests, nodes } = await proxmox.resources()
 
-  const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const online = new Set(listUpNodes(nodes))
   const reachable = guests.filter(
     ({ vmid, node }) => online.has(node) && expiries.some((expiry) => expiry.vmid === vmid),
   )

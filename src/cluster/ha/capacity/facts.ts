@@ -1,5 +1,6 @@
 /** Reads what `capacity` calculates with. The number of requests does not depend on the number of guests. */
 
+import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { seenNow } from '../../../core/guests/find.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Node, Proxmox, StorageConfig, StorageOnNode } from '../../../proxmox/port.ts'
@@ -23,7 +24,7 @@ export interface CapacityFacts {
 
 /** The nodes that are online, but whose memory is unknown. */
 export const listUnmeasuredNodes = (nodes: readonly Node[]): string[] =>
-  nodes.filter((node) => node.status !== 'offline' && !hasStatistics(node)).map(({ name }) => name)
+  nodes.filter((node) => !hasLeftCluster(node) && !hasStatistics(node)).map(({ name }) => name)
 
 export const hasKnownSize = ({ status, used, total }: StorageOnNode): boolean =>
   status === 'available' && used !== undefined && total !== undefined

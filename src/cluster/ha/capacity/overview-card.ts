@@ -3,6 +3,7 @@
 import { formatSize } from '../../../core/args.ts'
 import { cellToField, nearlyFullPercent, percentOf, usageCell } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
+import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { fill } from '../../../core/language.ts'
 import type { Field, Table } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
@@ -136,7 +137,7 @@ function listStorageFields(storages: readonly StorageUsage[], { words, texts }: 
 
 function tabulateNodes(usages: readonly NodeUsage[], { closed }: CapacityFacts, { words, texts }: Reader): Table {
   const rows = usages.map(({ node, assignedBytes, assignedCores }): (string | Cell)[] => {
-    if (node.status === 'offline') return [node.name, { text: texts.nodeStates.offline, tone: 'bad' }, '', '']
+    if (hasLeftCluster(node)) return [node.name, { text: texts.nodeStates.offline, tone: 'bad' }, '', '']
     if (!hasStatistics(node)) return [node.name, { text: texts.nodeStates.unmeasured, tone: 'unknown' }, '', '']
 
     const reason = closed.get(node.name)

@@ -1,6 +1,7 @@
 /** The sentences and remarks that both cards of `capacity` have. */
 
 import { formatSize, GiB } from '../../../core/args.ts'
+import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { fill } from '../../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
 import { freeMemoryOf } from '../../guests/create/choose-node.ts'
@@ -51,7 +52,7 @@ export function offerImpact(loss: NodeLoss, texts: CapacityTexts): Action[] {
 /** A sentence for each reason for which nodes do not count. */
 export function describeLeftOutNodes({ nodes, closed }: CapacityFacts, texts: CapacityTexts): string[] {
   const namesByReason = {
-    offline: nodes.filter(({ status }) => status === 'offline').map(({ name }) => name),
+    offline: listAbsentNodes(nodes),
     unmeasured: listUnmeasuredNodes(nodes),
     closed: [...closed].filter(([, reason]) => reason !== 'drained').map(([name]) => name),
   }

@@ -1,3 +1,4 @@
+import { listRemainingNodes } from '../../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, GuestConfig, Node, Proxmox } from '../../../proxmox/port.ts'
 import { sidOf } from '../../guests/ha-state.ts'
@@ -60,7 +61,7 @@ export class StartBlockerCache {
     for (const sid of this.#entries.keys()) if (!sids.has(sid)) this.#entries.delete(sid)
 
     const dueGuests = managed
-      .filter((guest) => nodes.some(({ name, status }) => name === guest.node && status !== 'offline'))
+      .filter((guest) => listRemainingNodes(nodes).includes(guest.node))
       .filter((guest) => nowMs - this.#readAtMs(guest) >= freshForMs)
       .sort((a, b) => this.#readAtMs(a) - this.#readAtMs(b))
       .slice(0, maxGuestsPerRefresh)

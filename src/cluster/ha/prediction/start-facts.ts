@@ -1,4 +1,5 @@
 /** Reads the storages, replicas, device mappings and bridges that decide on which nodes a guest can start. */
+import { isUp } from '../../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { GuestConfig, Proxmox, ResourceMapping, StorageConfig } from '../../../proxmox/port.ts'
 import type { MappedDevice } from '../../guests/config/devices.ts'
@@ -66,13 +67,10 @@ async function readBridges(
   if (configs.every((config) => parseConfig(config).nics.length === 0)) return bridges
 
   const { members } = await proxmox.clusterStatus({ signal })
-  await requestEach(
-    members.filter(({ online }) => online),
-    async ({ name }) => {
-      const names = await proxmox.bridges(name, { signal, timeoutMs: nodeTimeoutMs }).catch(() => undefined)
-      if (names) bridges.set(name, names)
-    },
-  )
+  await requestEach(members.filter(isUp), async ({ name }) => {
+    const names = await proxmox.bridges(name, { signal, timeoutMs: nodeTimeoutMs }).catch(() => undefined)
+    if (names) bridges.set(name, names)
+  })
   return bridges
 }
 

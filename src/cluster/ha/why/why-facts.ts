@@ -1,5 +1,6 @@
 // Reads the facts from which the command `why` explains the state of a guest and the node that it is on.
 import { Unavailable } from '../../../core/errors.ts'
+import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import type { Guest, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
@@ -83,7 +84,7 @@ export async function readWhyFacts(
   { sid, vmid, guest }: { sid: string; vmid: number; guest?: Guest | undefined },
   { signal, explainError }: ReadOptions,
 ): Promise<WhyFacts> {
-  const nodes = site.nodes.map(({ name, status }) => ({ name, online: status !== 'offline' }))
+  const nodes = site.nodes.map(({ name, status }) => ({ name, online: !hasLeftCluster({ status }) }))
   const isNodeOnline = nodes.some(({ name, online }) => name === guest?.node && online)
 
   const [{ status, config }, lastTask] = await Promise.all([

@@ -1,4 +1,5 @@
 import { Refused } from '../../../core/errors.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { computeQuorum } from '../../ha/quorum.ts'
 import { readVotersOf } from '../../ha/voters.ts'
@@ -54,7 +55,7 @@ export async function readMembership(
     quorate: cluster.quorate,
     nodes: cluster.nodes,
     listed: corosyncEntry !== undefined,
-    online: members.some(({ name, online }) => name === host && online),
+    online: listUpNodes(members).includes(host),
     votes: corosyncEntry?.votes ?? 0,
   }
 }

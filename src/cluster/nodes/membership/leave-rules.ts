@@ -1,4 +1,5 @@
 import { Refused } from '../../../core/errors.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { readCeph } from '../../ceph/read.ts'
 import { judgeRedundancy } from '../../ceph/redundancy.ts'
@@ -81,7 +82,7 @@ async function askMember(proxmox: ProxmoxPort, node: string, options: Options & 
     throw new Refused('unknown-node', { given: node, cluster: cluster.name, nodes: allNodes.join(', ') })
   }
 
-  const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+  const onlineNodes = listUpNodes(members)
   if (onlineNodes.includes(node)) throw new Refused('leave-online', { node, by: witness, cluster: cluster.name })
   if (!cluster.quorate) throw new Refused('no-quorum', { cluster: cluster.name })
 

@@ -1,3 +1,4 @@
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { isMissed } from '../../watch/nodes.ts'
 import { type ClusterSnapshot, isQuorate } from '../../watch/snapshot.ts'
@@ -217,7 +218,7 @@ export async function readSnapshot(proxmox: ProxmoxPort, failingNode: string): P
   const quorum = entries.find(({ type }) => type === 'quorum')
   return {
     quorate: (status.cluster?.quorate ?? true) && (quorum?.quorate ?? true),
-    online: status.members.filter((member) => member.online).map(({ name }) => name),
+    online: listUpNodes(status.members),
     leaving: leavingNodes(manager),
     awaitingLock: nodesAwaitingLock(manager),
     services: indexServices(entries),

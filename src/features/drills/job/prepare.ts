@@ -5,6 +5,7 @@ import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import type { Impact } from '../../../cluster/ha/prediction/impact.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { Refused } from '../../../core/errors.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { expectNodeLoss } from '../../incidents/separate-expected.ts'
@@ -108,7 +109,7 @@ async function readBaseline(context: DrillContext) {
 
   const baseline: Baseline = {
     at: await proxmox.nodeTime(clockNode),
-    online: ha.nodes.filter(({ status }) => status === 'online').map(({ name }) => name),
+    online: listUpNodes(ha.nodes),
     running: Object.fromEntries(running.map((guest) => [guest.sid, guest.node])),
     errors: ha.entries.filter(({ state }) => state === 'error').flatMap(({ sid }) => sid ?? []),
     impact,

@@ -1,4 +1,5 @@
 /** Tells people what a drill has left different from before, and what they have to do about it. */
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { nameFaultTarget } from '../order.ts'
 import type { DrillGuest, DrillResult } from '../report/report.ts'
@@ -91,7 +92,7 @@ export async function listLeftovers(
   }
 
   const { members } = await proxmox.clusterStatus({ avoid: [node] })
-  const isOnline = members.some(({ name, online }) => name === node && online)
+  const isOnline = listUpNodes(members).includes(node)
   const lines = [say(isOnline ? 'nodeOnline' : 'stillDown', { node })]
   if (!prepared) return lines
 

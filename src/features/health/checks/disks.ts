@@ -1,6 +1,7 @@
 import { classifySmartHealth } from '../../../cluster/nodes/smart.ts'
+import { quote } from '../../../core/evidence/observed.ts'
 import type { DiskHealth } from '../../../proxmox/replies/health.ts'
-import { type Check, finding, type Kind, quote, type Result } from '../check.ts'
+import { type Check, finding, type Kind, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'
 
 const wornAtPercentLeft = 10

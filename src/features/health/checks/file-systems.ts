@@ -1,9 +1,10 @@
 /** Finds file systems that are nearly full inside guests. ../file-systems/ decides which guests are read in a round. */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { formatSize, GiB } from '../../../core/args.ts'
+import { quote } from '../../../core/evidence/observed.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import type { AgentFileSystem } from '../../../proxmox/replies/health.ts'
-import { type Check, type Finding, finding, type Kind, quote } from '../check.ts'
+import { type Check, type Finding, finding, type Kind } from '../check.ts'
 
 const limitPercent = { critical: 95, warning: 90 }
 /** A finding lasts until the usage is this far below its limit, so that it does not come and go. */

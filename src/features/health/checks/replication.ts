@@ -1,6 +1,7 @@
 import { guestTitle } from '../../../cluster/guests/guest.ts'
+import { quote } from '../../../core/evidence/observed.ts'
 import type { ReplicationRun } from '../../../proxmox/replies/health.ts'
-import { type Check, finding, type Kind, quote } from '../check.ts'
+import { type Check, finding, type Kind } from '../check.ts'
 
 /** A node runs its jobs one after the other, so a job can be a little late. */
 const toleratedDelaySeconds = 3600

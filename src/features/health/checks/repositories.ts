@@ -1,5 +1,6 @@
 import { readRepositoryVerdict } from '../../../cluster/nodes/packages/repositories.ts'
-import { type Check, finding, type Kind, quote } from '../check.ts'
+import { quote } from '../../../core/evidence/observed.ts'
+import { type Check, finding, type Kind } from '../check.ts'
 
 const malformed: Kind = {
   id: 'repository-malformed',

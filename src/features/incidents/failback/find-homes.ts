@@ -2,6 +2,7 @@
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { findUnreplacedGuests } from '../../../cluster/ha/drain-return.ts'
 import type { AwayGuest } from '../../../cluster/ha/failback-plan.ts'
+import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Node, Proxmox } from '../../../proxmox/port.ts'
 import type { Incident } from '../incidents.ts'
@@ -69,7 +70,7 @@ async function readLastMigrations(
   signal: AbortSignal,
 ): Promise<Map<number, number>> {
   const searches = nodes
-    .filter(({ status }) => status !== 'offline')
+    .filter((node) => !hasLeftCluster(node))
     .flatMap(({ name }) => ['qmigrate', 'vzmigrate'].map((typefilter) => ({ node: name, typefilter })))
   const lists = await requestEach(searches, ({ node, typefilter }) =>
     proxmox.tasks(node, { source: 'all', since, typefilter, limit: taskLimit }, { signal }),

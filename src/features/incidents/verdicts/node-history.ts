@@ -4,6 +4,7 @@ import { formatTokenId } from '../../../cluster/nodes/logs/show-log.ts'
 import { type Departure, findDeparture, readSurvivorLogs } from '../../../cluster/nodes/logs/survivors.ts'
 import { hasRebooted, type Verdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { Services } from '../../../core/command.ts'
+import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import type { Node, Proxmox } from '../../../proxmox/port.ts'
 import type { Incident, IncidentVerdict } from '../incidents.ts'
 
@@ -36,7 +37,7 @@ export async function readNodeHistory(
 ): Promise<NodeHistory> {
   const { members } = await proxmox.clusterStatus({ signal })
   const sources = { proxmox, members, trail: services.trail, options: { signal, timeoutMs } }
-  if (status === 'offline') return readDeparture(sources, node)
+  if (hasLeftCluster({ status })) return readDeparture(sources, node)
 
   const [reading, incidents] = await Promise.all([
     readVerdict(sources, node),

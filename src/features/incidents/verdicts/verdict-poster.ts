@@ -2,6 +2,7 @@ import { readVerdict } from '../../../cluster/nodes/logs/read-verdict.ts'
 import type { Verdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { AuditTrail } from '../../../core/audit.ts'
 import type { Outbox } from '../../../core/cards/outbox.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { repeat } from '../../../core/repeat.ts'
 import type { ClusterMember, Proxmox } from '../../../proxmox/port.ts'
 import type { EventLog } from '../../watch/event-log.ts'
@@ -151,7 +152,7 @@ export class VerdictPoster {
     const members = await this.#readMembers()
     const sources = { proxmox, members, trail, options: { signal: this.#stop.signal } }
     for (const question of questions) {
-      if (!members.some(({ name, online }) => name === question.node && online)) continue
+      if (!listUpNodes(members).includes(question.node)) continue
 
       const nowSeconds = await this.#readEventClockSeconds()
       const reading = await readVerdict(sources, question.node, { ...question.absence, nowSeconds })

@@ -1,6 +1,7 @@
 /** What a shutdown does to Quorum itself. */
 import { isOnOwnCeph } from '../../../cluster/ceph/read.ts'
 import { storagesInUse } from '../../../cluster/guests/config/parse.ts'
+import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import type { Guest, Proxmox, Resources } from '../../../proxmox/port.ts'
 import type { OwnPlace } from '../power.ts'
 import type { SayInPlan } from './plan-texts.ts'
@@ -20,7 +21,7 @@ export async function describeOwnFate(
 
   if (place.kind === 'node') {
     const node = nodes.find(
-      ({ name, status }) => name.toLowerCase() === place.node.toLowerCase() && status !== 'offline',
+      (member) => member.name.toLowerCase() === place.node.toLowerCase() && !hasLeftCluster(member),
     )
     if (!node) return { warnings: [say('ownMissing', { place: place.node })] }
     return { text: say('ownNode', { node: node.name }), warnings: [] }

@@ -1,6 +1,7 @@
 /** The steps of a shutdown, in their order. */
 import { listNames } from '../../../cluster/guests/selection.ts'
 import { Refused } from '../../../core/errors.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { Outcome } from '../../../core/worker.ts'
 import { expectClusterToStayOff, expectGuestsToStop } from '../expected-events.ts'
@@ -153,7 +154,7 @@ async function remember(context: ShutdownContext, earlier: ShutdownRecord | unde
     throw new Refused('no-quorum', { cluster: job.cluster })
   }
 
-  const online = status.members.filter((member) => member.online).map(({ name }) => name)
+  const online = listUpNodes(status.members)
   const readTime = (name: string) => proxmox.nodeTime(name, { timeoutMs }).catch(() => undefined)
   const [survey, monitors, times] = await Promise.all([
     surveyGuests(context, online),

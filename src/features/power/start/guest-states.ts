@@ -1,4 +1,5 @@
 /** Reads the guests of a cluster that has just started, with a few requests for each node. */
+import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Proxmox, Task } from '../../../proxmox/port.ts'
 
@@ -21,7 +22,7 @@ export async function readGuests(proxmox: Proxmox, vmids: readonly number[]): Pr
   const wanted = new Set(vmids)
   const { guests, nodes } = await proxmox.resources()
   const listed = guests.filter(({ vmid }) => wanted.has(vmid))
-  const offlineNodes = nodes.filter(({ status }) => status === 'offline').map(({ name }) => name)
+  const offlineNodes = listAbsentNodes(nodes)
 
   const reachable = listed.filter(({ node }) => !offlineNodes.includes(node))
   const lists = new Map(reachable.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))

@@ -1,6 +1,7 @@
 /** Starts the guests that ran before the shutdown, in their start order across all nodes. */
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents } from '../../../core/guests/guest-history.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
@@ -100,7 +101,7 @@ async function waitForPowerTasks(context: StartContext, vmids: readonly number[]
   const wanted = new Set(vmids)
   const areTasksOver = async (): Promise<boolean> => {
     const [tasks, { members }] = await Promise.all([context.proxmox.clusterTasks(), context.proxmox.clusterStatus()])
-    const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+    const onlineNodes = listUpNodes(members)
     const running = tasks.filter(({ endtime, node }) => endtime === undefined && onlineNodes.includes(node))
     return !running.some((task) => wanted.has(Number(task.id)) && (isStartTask(task) || isStopTask(task)))
   }

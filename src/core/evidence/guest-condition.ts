@@ -1,0 +1,104 @@
+/**
+ * The one answer to "does this guest work?".
+ *
+ * Proxmox calls every VM with a QEMU process `running`. QEMU may have halted it, which shows as another word such as
+ * `internal-error`. Or QEMU hangs while it opens a disk: then every list says `running`, and only the start task or the storage
+ * tells the truth. So a guest works only if its word is `running` and nothing else that was read speaks against it.
+ */
+import type { Liveness } from './node-liveness.ts'
+
+export type GuestCondition =
+  | 'works'
+  | 'stopped'
+  /** It was paused or has gone to sleep, and `vm resume` brings it back. */
+  | 'paused'
+  /** QEMU waits after a failed write. */
+  | 'frozen'
+  /** QEMU has ended its execution, and only a stop and a start bring it back. */
+  | 'halted'
+  | 'starting'
+  /** A migration or a snapshot holds it for a moment. */
+  | 'busy'
+  /** Its start has failed and left a process behind. */
+  | 'start-failed'
+  | 'storage-unavailable'
+  /** Its word is not in the list below. A card shows that word. */
+  | 'unfamiliar'
+  | 'unknown'
+
+/** The words of Proxmox, and QEMU's `RunState`, which pvestatd passes on. */
+const conditionByStatus: ReadonlyMap<string, GuestCondition> = new Map([
+  ['running', 'works'],
+  ['stopped', 'stopped'],
+  ['paused', 'paused'],
+  ['suspended', 'paused'],
+  ['io-error', 'frozen'],
+  ['internal-error', 'halted'],
+  ['guest-panicked', 'halted'],
+  ['prelaunch', 'starting'],
+  ['inmigrate', 'busy'],
+  ['finish-migrate', 'busy'],
+  ['postmigrate', 'busy'],
+  ['save-vm', 'busy'],
+  ['restore-vm', 'busy'],
+  ['shutdown', 'busy'],
+  ['unknown', 'unknown'],
+])
+
+interface TaskFacts {
+  type: string
+  id: string
+  node: string
+  starttime: number
+  exit?: string
+}
+
+/** What has been read about a guest. Its row of `/cluster/resources` or its `status/current` fits as it is. */
+export interface GuestFacts {
+  status: string
+  /** The list keeps the last state of a guest for a while after its node has gone. */
+  nodeLiveness?: Liveness | undefined
+  /** How its newest start on its present node stands, if that has not succeeded. See `markOpenStarts`. */
+  openStart?: 'running' | 'failed' | undefined
+  /** One of its disks is on a storage that is known to serve no data. */
+  isStorageUnavailable?: boolean | undefined
+}
+
+export function judgeGuest({ status, nodeLiveness, openStart, isStorageUnavailable }: GuestFacts): GuestCondition {
+  if (nodeLiveness === 'powered-off') return 'stopped'
+  if (nodeLiveness === 'not-in-cluster' || nodeLiveness === 'unknown') return 'unknown'
+
+  const condition = conditionByStatus.get(status) ?? 'unfamiliar'
+  if (condition !== 'works') return condition
+
+  if (isStorageUnavailable) return 'storage-unavailable'
+  if (openStart === 'running') return 'starting'
+  return openStart === 'failed' ? 'start-failed' : 'works'
+}
+
+export const isWorking = (guest: GuestFacts): boolean => judgeGuest(guest) === 'works'
+
+/** A start that fails like this has not touched the process that was there. */
+const harmlessStartError = /already running|is locked|can't lock file|no quorum/
+
+/** Sets `openStart` on copies of the guests whose newest start task still runs or has failed. The others are not copied. */
+export function markOpenStarts<G extends GuestFacts & { vmid: number; node: string }>(
+  guests: readonly G[],
+  tasks: readonly TaskFacts[],
+): G[] {
+  // The node is part of the key, because a live migration runs a start task on its target.
+  const newestStarts = new Map<string, TaskFacts>()
+  for (const task of tasks) {
+    if (task.type !== 'qmstart' && task.type !== 'vzstart') continue
+    if (harmlessStartError.test(task.exit ?? '')) continue
+
+    const key = `${task.node}/${task.id}`
+    if (task.starttime > (newestStarts.get(key)?.starttime ?? 0)) newestStarts.set(key, task)
+  }
+
+  return guests.map((guest) => {
+    const start = newestStarts.get(`${guest.node}/${guest.vmid}`)
+    if (!start || /^(?:OK|WARNINGS)/.test(start.exit ?? '')) return guest
+    return { ...guest, openStart: start.exit === undefined ? 'running' : 'failed' }
+  })
+}

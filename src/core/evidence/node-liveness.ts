@@ -1,0 +1,54 @@
+/**
+ * The one answer to "is this node up?".
+ *
+ * Proxmox calls a node `offline` when it has left corosync. Such a node may still run its guests behind a broken cable, so only
+ * a power device can show that it is off. A node is `unknown` while it sends no statistics, which is neither up nor gone:
+ * `!isUp(node)` and `hasLeftCluster(node)` are different questions.
+ */
+
+export type Liveness = 'up' | 'no-api' | 'not-in-cluster' | 'powered-off' | 'unknown'
+
+/** What has been read about a node. A row of `/cluster/resources` or of `/cluster/status` fits as it is. */
+export interface LivenessFacts {
+  /** Its status in `/cluster/resources`: `online`, `offline` or `unknown`. */
+  status?: string | undefined
+  /** Whether `/cluster/status` has it as a member of corosync. This is newer than `status`. */
+  online?: boolean | undefined
+  /** What came of a request to the node itself. An error status is an answer, and only a running machine refuses a connection. */
+  api?: 'answers' | 'refuses' | 'silent' | undefined
+  /** What its power device reports. */
+  power?: 'on' | 'off' | 'unknown' | undefined
+}
+
+export function judgeLiveness({ status, online, api, power }: LivenessFacts): Liveness {
+  const showsLife = api === 'answers' || api === 'refuses'
+  if (power === 'off' && !showsLife) return 'powered-off'
+
+  const hasLeft = online === undefined ? status === 'offline' : !online
+  if (hasLeft) return 'not-in-cluster'
+  if (api === 'answers') return 'up'
+  if (api === 'refuses') return 'no-api'
+
+  const isMember = online ?? status === 'online'
+  if (!isMember) return 'unknown'
+  return api === 'silent' ? 'no-api' : 'up'
+}
+
+export const isUp = (node: LivenessFacts): boolean => judgeLiveness(node) === 'up'
+
+export function hasLeftCluster(node: LivenessFacts): boolean {
+  const liveness = judgeLiveness(node)
+  return liveness === 'not-in-cluster' || liveness === 'powered-off'
+}
+
+type NamedNode = LivenessFacts & { name: string }
+
+export const listUpNodes = (nodes: readonly NamedNode[]): string[] => nodes.filter(isUp).map(({ name }) => name)
+
+/** The names of the nodes that have left the cluster. */
+export const listAbsentNodes = (nodes: readonly NamedNode[]): string[] =>
+  nodes.filter(hasLeftCluster).map(({ name }) => name)
+
+/** The names of the nodes that are worth asking: those that are up, and those whose state is unknown. */
+export const listRemainingNodes = (nodes: readonly NamedNode[]): string[] =>
+  nodes.filter((node) => !hasLeftCluster(node)).map(({ name }) => name)
