@@ -11,7 +11,8 @@ export async function leftOfParts(parts: readonly JobRequest[], { job, results, 
     const words: WorkerWords['words'] = worker.text[job.language].words
     const say: Ended['say'] = (key, values) => fill(words?.[key] ?? `{${key}}`, values)
     const id = partJobId(job.id, i + 1)
-    return (await worker.leftovers?.({ ...rest, payload, job: { ...job, id }, say, results: own })) ?? []
+    const found = (await worker.leftovers?.({ ...rest, payload, job: { ...job, id }, say, results: own })) ?? []
+    return found.map((entry) => (typeof entry === 'string' ? entry : { ...entry, undone: `${i + 1}/${entry.undone}` }))
   })
   return (await Promise.all(left)).flat()
 }

@@ -3,6 +3,7 @@
  * again from the start, and `step`, `effect` and `change` return what was stored, so that Proxmox gets no call twice.
  */
 import type { z } from 'zod'
+import type { Observed } from './evidence/observed.ts'
 import type { ExpectationLimit, ExpectedChange } from './expected.ts'
 import type { Bilingual, Language, Same, Values } from './language.ts'
 import type { Action, Field, Message, MessageError, Progress, Target } from './message.ts'
@@ -97,6 +98,11 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
    */
   change(name: keyof E['steps'] & string, change: ChangeEffect, round?: number): Promise<'made' | 'there'>
   /**
+   * Enters a write into the job's journal that `effect` and `change` cannot make, such as lines that a person pastes. Call it
+   * before the write. If the job fails, its card lists the step as perhaps done.
+   */
+  noteWrite(name: keyof E['steps'] & string, round?: number): Promise<void>
+  /**
    * Asks the requester for a secret outside of the chat, and waits for it. It is kept in memory only, so after a crash the person
    * is asked again.
    * @throws Refused `no-secret` after ten minutes
@@ -128,7 +134,7 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
 
   /**
    * Runs another kind of job as part `n` (from 1) of this one. Its steps are stored under names of their own, so that it goes on
-   * after a crash. This job must hold the locks that the part needs.
+   * after a crash. This job must hold the locks that the part needs. If the part cannot verify its result, neither can this job.
    */
   part(place: { n: number; of: number }, job: JobRequest): Promise<Outcome>
   /**
@@ -169,8 +175,15 @@ export type StopAsked = { by: Identity } | { code: string }
 
 /** What a finished job says: values for `done`, fields for its card. */
 export interface Outcome {
-  /** In place of `done`, which would claim a result that could not be read. */
+  /**
+   * What the job has read back from the cluster to prove its result. If that is unknown, the card is a warning with the reason,
+   * and neither `done` nor `title` is shown. A reading that shows a wrong result is a refusal or a warning.
+   */
+  verified?: Observed<unknown>
+  /** In place of `done`. */
   title?: string
+  /** In place of "sent, result unknown", for a job that knows more than that although `verified` is unknown. */
+  unverifiedTitle?: string
   values?: Values
   fields?: Field[]
   warnings?: string[]
@@ -181,7 +194,16 @@ export interface Outcome {
   isSkipped?: true
 }
 
-/** How one of several parallel parts has ended. */
+/** Says that a reading has shown nothing to remain of the writes of a step: of one round, or else of all. */
+export interface Undone {
+  undone: string
+  round?: number
+}
+
+/** A line for the card of a job that did not end well, or a write that the card need not list. */
+export type Leftover = string | Undone
+
+/** How one of several parallel parts has ended. A result that could not be verified is among its warnings. */
 export type PartResult = Pick<Outcome, 'warnings' | 'isSkipped'> & { error?: MessageError }
 
 export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords = WorkerWords> {
@@ -215,10 +237,13 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
   cleanUp?(context: RunContext<z.output<S>, E>, upids: readonly string[], results: Results): Promise<void>
   /** Asked before a retry: true if it can finish what the failed run has made. It then keeps its plan. */
   canResume?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
-  /** What exists on the cluster because of a job that did not end well; asked after a failure or a cancel. */
+  /**
+   * Asked after a failure or a cancel. The card lists the job's writes in any case, so this only adds detail, or proves a write
+   * undone. Let a failed read throw: the card then gives the reason.
+   */
   leftovers?(
     context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'say' | 'words'> & { results: Results },
-  ): Promise<string[]>
+  ): Promise<Leftover[]>
   /** A request for this worker. Made of plain JSON; never a secret. */
   job(payload: z.input<S>): JobRequest
 }

@@ -198,8 +198,7 @@ export const en = {
     vmidInUse: 'VMID {vmid} is in use, but its guest is not listed yet',
     partlyDone: 'Proxmox had accepted a change before the job ended',
     unconfirmedTitle: '{title}: sent, result unknown',
-    unconfirmed:
-      'Proxmox accepted the change, but its result could not be read ({reason}). Check it before you repeat the command.',
+    unconfirmed: 'Check the result before you repeat the command. It could not be read: {reason}',
     logTitle: 'Log of {title}',
     endedBefore: 'This job had already ended, but Redis had lost the record. It was not run again.',
     logEmpty: 'The log is still empty.',

@@ -195,8 +195,7 @@ export const es: Same<typeof en> = {
     vmidInUse: 'el VMID {vmid} está en uso, pero su guest aún no aparece en la lista',
     partlyDone: 'Proxmox ya había aceptado un cambio cuando terminó el trabajo',
     unconfirmedTitle: '{title}: enviado, resultado desconocido',
-    unconfirmed:
-      'Proxmox aceptó el cambio, pero no se pudo leer su resultado ({reason}). Compruébalo antes de repetir el comando.',
+    unconfirmed: 'Comprueba el resultado antes de repetir el comando. No se pudo leer: {reason}',
     logTitle: 'Registro de {title}',
     endedBefore: 'Este trabajo ya había terminado, pero Redis había perdido el registro. No se ejecutó de nuevo.',
     logEmpty: 'El registro todavía está vacío.',

@@ -104,6 +104,12 @@ export class Effects {
     return 'made'
   }
 
+  /** See `RunContext.noteWrite`. It has a field of its own, since an intent would hold back a change of the same name. */
+  async note(field: string): Promise<void> {
+    const { ports, record, token } = this.#options
+    await ports.runs.write(record.id, token, `noted:${field}`, { sentAt: ports.now(), state: 'sent' } satisfies Intent)
+  }
+
   /** Asks Proxmox to stop a task of this job. That is allowed also after the job was cancelled. */
   async stop(upid: string): Promise<void> {
     const { ports, record, token, proxmox } = this.#options

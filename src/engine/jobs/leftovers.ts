@@ -19,7 +19,7 @@ export async function describeLeftovers(
     const results = await ports.runs.results(record.id)
     const context = { payload: record.payload, job, say, proxmox: proxmox(), results, words }
     const lines = await worker.leftovers?.(context)
-    return lines?.join('\n') || words.say.nothingLeft
+    return lines?.filter((line) => typeof line === 'string').join('\n') || words.say.nothingLeft
   } catch (error) {
     return describeUnknownLeftovers(error, options)
   }

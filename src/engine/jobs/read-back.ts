@@ -1,4 +1,7 @@
-import type { WorkerWords } from '../../core/worker.ts'
+import { describeReason } from '../../core/evidence/observed.ts'
+import { fill, type Language } from '../../core/language.ts'
+import type { Words } from '../../core/ports.ts'
+import type { Outcome, WorkerWords } from '../../core/worker.ts'
 import { PveError, TruncatedReply, Unreachable } from '../../proxmox/errors.ts'
 
 /** Proxmox answers 500 also for lasting faults, so a job that has met one is not tried as often as after an outage. */
@@ -15,4 +18,18 @@ export function isFailedRead(error: unknown): error is Error {
 /** Whether this is the last step of a worker, and only reads the result of its changes back. */
 export function isFinalCheck(step: string | undefined, { steps }: WorkerWords): boolean {
   return (step === 'check' || step === 'reach') && Object.keys(steps).at(-1) === step
+}
+
+/** Gives an outcome whose read-back is unknown a warning with the reason, and a title that claims no result. */
+export function markUnverified(outcome: Outcome, job: { title: string; language: Language }, { say }: Words): Outcome {
+  // A step that an earlier release has stored can hold an outcome without `verified`. Its read-back had succeeded.
+  const { verified, unverifiedTitle, warnings = [] } = outcome
+  if (verified === undefined || verified.isKnown) return outcome
+
+  const warning = fill(say.unconfirmed, { reason: describeReason(verified.reason, job.language) })
+  return {
+    ...outcome,
+    title: unverifiedTitle ?? fill(say.unconfirmedTitle, { title: job.title }),
+    warnings: [...new Set([...warnings, warning])],
+  }
 }

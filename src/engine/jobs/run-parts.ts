@@ -1,4 +1,5 @@
 import { Refused, type Unavailable } from '../../core/errors.ts'
+import type { Unobserved } from '../../core/evidence/observed.ts'
 import { fill } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { mapParallel } from '../../core/parallel.ts'
@@ -12,6 +13,7 @@ import {
   type WorkerWords,
 } from '../../core/worker.ts'
 import { withSharedResources } from '../../proxmox/cache.ts'
+import { markUnverified } from './read-back.ts'
 import type { RunCard } from './run-card.ts'
 import type { RunPorts } from './run-options.ts'
 import type { JobRecord } from './runs.ts'
@@ -24,6 +26,8 @@ interface Parent {
   request: JobRequest
   card: RunCard
   ports: RunPorts
+  /** Collects the read-backs of parts that are unknown. */
+  unverifiedParts: Unobserved[]
   takeTaskWarnings(part: number): string[]
   /** The context of this run, with the payload and the rights of a part. */
   contextFor(request: JobRequest): Context
@@ -38,7 +42,9 @@ export async function runPart(parent: Parent, place: { n: number; of: number }, 
   await context.endExpectation({ succeeded: true })
   card.updateFields(numbered(place.n, outcome.fields ?? []))
   card.part = undefined
-  return outcome
+
+  if (outcome.verified?.isKnown === false) parent.unverifiedParts.push(outcome.verified)
+  return markUnverified(outcome, record, context.words)
 }
 
 /** See `RunContext.parallelParts`. The card shows how many have ended. */
@@ -68,7 +74,7 @@ async function tryPart(
   part: number,
 ): Promise<PartResult> {
   try {
-    const { warnings = [], isSkipped } = await worker.run(context)
+    const { warnings = [], isSkipped } = markUnverified(await worker.run(context), record, context.words)
     const allWarnings = [...warnings, ...takeTaskWarnings(part)]
     return isSkipped ? { warnings: allWarnings, isSkipped } : { warnings: allWarnings }
   } catch (thrown) {
@@ -93,6 +99,7 @@ function contextOfPart({ record, contextFor }: Parent, n: number, request: JobRe
     step: (name, work, round) => context.step(inPart(name), work, round),
     effect: (name, look, round) => context.effect(inPart(name), look, round),
     change: (name, look, round) => context.change(inPart(name), look, round),
+    noteWrite: (name, round) => context.noteWrite(inPart(name), round),
     secret: (name, ask) => context.secret(inPart(name), ask),
     follow: (name, upid) => context.follow(inPart(name), upid),
     shows: (fields) => context.shows(numbered(n, fields)),

@@ -1,5 +1,6 @@
 import type { AuditEntry } from '../../core/audit.ts'
 import { Cancelled, type LostJob, Refused, Unavailable } from '../../core/errors.ts'
+import { type Unobserved, unobservedAfter } from '../../core/evidence/observed.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
 import { dateButtons, requireSameGuests } from '../../core/guests/guest-identity.ts'
 import { guestsOfJob } from '../../core/guests/order-guests.ts'
@@ -25,7 +26,7 @@ import { askForSecret } from './ask-secret.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
 import { attemptsAllowed } from './job-state.ts'
 import { describeLeftovers, describeUnknownLeftovers, hasChangedCluster } from './leftovers.ts'
-import { attemptsAfterServerError, isFailedRead, isFinalCheck } from './read-back.ts'
+import { attemptsAfterServerError, isFailedRead, isFinalCheck, markUnverified } from './read-back.ts'
 import { RunCard } from './run-card.ts'
 import type { RunOptions } from './run-options.ts'
 import { runParallelParts, runPart } from './run-parts.ts'
@@ -52,6 +53,7 @@ export class Run {
   readonly #abort = new AbortController()
   readonly #tasks: RunTasks
   readonly #openedAtMs = performance.now()
+  readonly #unverifiedParts: Unobserved[] = []
   #stopCode: string | undefined
   #currentStep: string | undefined
 
@@ -151,7 +153,11 @@ export class Run {
     const outcome = await this.#options.worker
       .run(this.#context(attempt, this.#request))
       .catch((error: unknown) => this.#recoverFromFailedRead(error, attempt))
-    return { ...outcome, warnings: [...new Set([...(outcome.warnings ?? []), ...this.#tasks.takeWarnings('')])] }
+
+    const warnings = [...new Set([...(outcome.warnings ?? []), ...this.#tasks.takeWarnings('')])]
+    const whole = { ...outcome, warnings }
+    if (this.#unverifiedParts[0]) whole.verified = this.#unverifiedParts[0]
+    return markUnverified(whole, this.record, this.#options.ports.words[this.record.language])
   }
 
   /**
@@ -163,7 +169,7 @@ export class Run {
     if (!(await hasChangedCluster(this.#options))) throw error
 
     const { ports } = this.#options
-    const { cluster, language, title } = this.record
+    const { cluster } = this.record
     const isOutage = ports.explain(error) instanceof Unavailable
     if (isOutage && attempt < attemptsAllowed) throw error
     if (!isOutage && attempt < attemptsAfterServerError) {
@@ -171,11 +177,7 @@ export class Run {
     }
     if (!isFinalCheck(this.#currentStep, this.#words)) throw error
 
-    const { say } = ports.words[language]
-    return {
-      title: fill(say.unconfirmedTitle, { title }),
-      warnings: [fill(say.unconfirmed, { reason: error.message })],
-    }
+    return { verified: unobservedAfter(error) }
   }
 
   /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
@@ -256,6 +258,7 @@ export class Run {
       request,
       card: this.card,
       ports,
+      unverifiedParts: this.#unverifiedParts,
       takeTaskWarnings: (part: number) => this.#tasks.takeWarnings(`${part}/`),
       contextFor: (job: JobRequest) => this.#context(attempt, job),
     }
@@ -270,6 +273,7 @@ export class Run {
       effect: (name, effect, round) => this.#effect(name, effect, round),
       change: (name, effect, round) =>
         this.#step(name, () => this.#effects.change(inRound(name, round), this.#withGuestCheck(effect)), round),
+      noteWrite: (name, round) => this.#effects.note(inRound(name, round)),
       secret: (name, ask) => this.#secret(name, ask),
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),

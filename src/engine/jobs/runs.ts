@@ -91,7 +91,7 @@ if redis.call('HGET', KEYS[1], 'ended') == '1' then return 1 end
 redis.call('HSET', KEYS[1], 'view', ARGV[1], 'ended', ARGV[2])
 return 1`
 
-type RunField = 'plan' | `step:${string}` | `intent:${string}` | `upid:${string}` | `log:${string}`
+type RunField = 'plan' | `${'step' | 'intent' | 'noted' | 'upid' | 'log'}:${string}`
 
 /** Once one of these is stored, a job goes on as it was planned. */
 export const isProgress = (field: string): boolean => /^(step|intent|upid):/.test(field)
