@@ -24,6 +24,8 @@ export interface Message {
   thread?: string
   job?: string
   incident?: string
+  /** On the card of an incident. `state` says how bad it is, which an acknowledgement does not change. */
+  incidentState?: 'open' | 'acknowledged' | 'resolved'
   /** The number of the lesson whose text this is; 0 for the exam. A page that shows the lesson next to the chat does not repeat it. */
   lesson?: number
   event?: { kind: string; cluster: string } & Record<string, unknown>
