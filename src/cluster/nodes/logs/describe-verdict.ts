@@ -6,7 +6,7 @@ import type { Words } from '../../../core/ports.ts'
 import type { Identity } from '../../../core/roles.ts'
 import { moment } from '../../../core/time.ts'
 import { describeLogZone, describeMissingPrivilege, formatLogLines } from './show-log.ts'
-import { signs } from './signs.ts'
+import { kernelTrouble, signs } from './signs.ts'
 import { verdictTexts } from './texts.ts'
 import { type Cause, hasRebooted, lacksRequester, type Requester, type Verdict } from './verdict.ts'
 
@@ -50,6 +50,7 @@ export function listVerdictDetails(verdict: Verdict, reader: Locale): string[] {
   if (wasCutOff) keys.push('wasCutOff')
   if (lacksRequester(verdict)) keys.push('noRequester')
   if (requester?.via === 'proxmox') keys.push('proxmoxUser')
+  if (hasOtherKernelTrouble(verdict)) keys.push('kernelTrouble')
   if (cause === 'log-ends') keys.push('logEnds')
   if (cause === 'ambiguous') keys.push('ambiguous')
 
@@ -57,6 +58,10 @@ export function listVerdictDetails(verdict: Verdict, reader: Locale): string[] {
   if (endedAtSeconds !== undefined) sentences.push(fill(lastLine, { at: moment(endedAtSeconds * 1000, reader) }))
   return sentences
 }
+
+/** Whether the kernel has reported trouble that the cause does not name. */
+const hasOtherKernelTrouble = ({ cause, evidence }: Verdict): boolean =>
+  cause !== 'kernel-panic' && cause !== 'out-of-memory' && evidence.some(kernelTrouble)
 
 const adviceByCause: Partial<Record<Cause, keyof Texts['advice']>> = {
   'self-fenced': 'fenced',
@@ -78,6 +83,7 @@ export function adviseOn(verdict: Verdict, { language }: Locale): string | undef
   const hasLostLinks = evidence.some((line) => signs.linkDown(line) ?? signs.peersLost(line))
 
   let key = adviceByCause[cause]
+  if (hasOtherKernelTrouble(verdict)) key = 'readLog'
   if (hasLostLinks && (wasCutOff || cause === 'cut-off')) key = 'network'
   if (nic !== undefined) key = 'nic'
   if (key === undefined) return undefined

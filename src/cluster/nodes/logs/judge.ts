@@ -11,7 +11,7 @@ import {
   type Shutdown,
 } from './find-signs.ts'
 import type { LogLine } from './parse-log.ts'
-import { signs } from './signs.ts'
+import { kernelTrouble, signs } from './signs.ts'
 import { type Departure, toEvidence } from './survivors.ts'
 import type { Finding } from './verdict.ts'
 
@@ -43,6 +43,8 @@ type Conclusion = Omit<Finding, 'evidence'> & { lines: LogLine[] }
 
 /** A node that runs for longer than this after a sign has outlived it. */
 const outlivedAfterSeconds = 60
+/** What the kernel has reported this long before the end of a log is still shown. */
+const kernelTroubleSeconds = 3600
 /** HA's watchdog expires this long after its last update. */
 const watchdogSeconds = 60
 /** The last update of the watchdog can precede the loss of quorum by a round of HA and corosync's timeouts. */
@@ -58,9 +60,22 @@ export function judgeEndedBoot(boot: EndedBoot): Finding {
   if (!lastLine) return { cause: 'no-log', evidence: seenByOthers }
 
   const { lines, ...conclusion } = conclude(collectFacts(boot, lastLine), boot.departure)
-  const ownEvidence = boot.lines.filter((line) => lines.includes(line)).map((line) => toEvidence(boot.node, line))
+  const trouble = findKernelTrouble(boot.lines)
+  const mayHaveCrashed = trouble.some((line) => signs.kernelFault(line) || killsClusterService(line))
+  if (conclusion.cause === 'log-ends' && mayHaveCrashed) conclusion.cause = 'ambiguous'
+
+  const shown = [...lines, ...trouble]
+  const ownEvidence = boot.lines.filter((line) => shown.includes(line)).map((line) => toEvidence(boot.node, line))
   const evidence = [...ownEvidence, ...seenByOthers].toSorted((a, b) => a.atSeconds - b.atSeconds)
   return { ...conclusion, evidence }
+}
+
+/** A fault often repeats for pages, so this gives the first and the last line, and the worst ones between them. */
+function findKernelTrouble(lines: readonly LogLine[]): LogLine[] {
+  const sinceSeconds = (lines.at(-1)?.atSeconds ?? 0) - kernelTroubleSeconds
+  const found = lines.filter((line) => line.atSeconds >= sinceSeconds && kernelTrouble(line))
+  const shown = [found[0], found.find(signs.kernelFault), found.find(killsClusterService), found.at(-1)]
+  return found.filter((line) => shown.includes(line))
 }
 
 /** For a node that did not reboot: what its log shows of the time when it was away. */
@@ -70,10 +85,12 @@ export function judgeAbsence(node: string, lines: readonly LogLine[]): Pick<Find
   // A card that hangs fills the log within minutes, so that the loss of quorum is no longer among the lines that were read.
   const lostAtSeconds = isolation?.atSeconds ?? lines[0]?.atSeconds ?? 0
   const nicHang = findNicHang(lines, lostAtSeconds)
-  if (!isolation && !nicHang) return { evidence: [] }
+  const trouble = findKernelTrouble(lines)
+  if (!isolation && !nicHang) return { evidence: trouble.map((line) => toEvidence(node, line)) }
 
   const quorumBack = lines.find((line) => line.atSeconds >= lostAtSeconds && signs.quorumBack(line))
-  const shown = definedLines(...(nicHang?.lines ?? []), ...(isolation?.lines ?? []), quorumBack)
+  const shown = definedLines(...(nicHang?.lines ?? []), ...(isolation?.lines ?? []), ...trouble, quorumBack)
+  shown.sort((a, b) => a.atSeconds - b.atSeconds)
   return { nic: nicHang?.nic, evidence: shown.map((line) => toEvidence(node, line)) }
 }
 

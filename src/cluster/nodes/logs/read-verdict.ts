@@ -7,7 +7,7 @@ import type { LogLine } from './parse-log.ts'
 import { type BootTime, readBootTime, readEndedBoot } from './previous-boot.ts'
 import { isProxmoxFailure, readNodeLog } from './read-log.ts'
 import { formatTokenId } from './show-log.ts'
-import { signs } from './signs.ts'
+import { kernelTrouble, signs } from './signs.ts'
 import { findDeparture, readSurvivorLogs } from './survivors.ts'
 import { lacksRequester, type Verdict } from './verdict.ts'
 
@@ -80,7 +80,7 @@ async function explainAbsence(subject: Subject, dated: DatedAbsence): Promise<Ve
   if (log.outcome === 'no-answer') return describeUnread(subject)
 
   const withoutReboot = describeAbsence(subject, absence, log.outcome === 'read' ? log.lines : [])
-  const showsOwnLoss = withoutReboot.evidence.length > 0
+  const showsOwnLoss = withoutReboot.evidence.some((line) => !kernelTrouble(line))
   if (!showsOwnLoss && (await mayHaveBootedWhileAway(subject, absence))) return explainReboot(subject, absence)
 
   if (log.outcome === 'no-privilege' && absence.of === 'node') withoutReboot.token = formatTokenId(proxmox.identity)

@@ -73,6 +73,17 @@ export const signs = {
     fromKernel(/^Kernel panic - not syncing: (?:Out of memory|System is deadlocked on memory)/),
   ),
   panic: fromKernel(/^Kernel panic - not syncing: /),
+  // A fault of the kernel or the hardware that a node can outlive. `traps: …` and `segfault at` are crashes of programs.
+  kernelFault: anyOf(
+    fromKernel(/^(?:Oops\b|BUG: |kernel BUG at |general protection fault|Unable to handle kernel |PANIC\b)/),
+    fromKernel(/^(?:invalid opcode|divide error|double fault|stack segment): \w+ \[#\d+\]/),
+    fromKernel(/^(?:NMI )?watchdog: .*(?:soft lockup|hard LOCKUP)/),
+    fromKernel(/^(?:rcu: )?INFO: (?:rcu_\w+ (?:self-)?detected .*stall|task .+ blocked for more than)/),
+    fromKernel(/^(?:mce: |\{\d+\})?\[Hardware Error\]|^EDAC \w+: \d+ [CU]E |^Memory failure: /),
+    fromKernel(/^thermal \S+ .*critical temperature reached/i),
+    fromKernel(/^(?:blk_update_request: )?(?:I\/O|critical medium) error, dev (?:sd|nvme)|^EXT4-fs error /),
+    fromKernel(/^nvme \w+: controller is down|^WARNING: Pool '.+' has encountered an uncorrectable I\/O failure/),
+  ),
   boot: fromKernel(/^Linux version \d/),
 
   // systemd: logind-dbus.c, logind-button.c and logind-session.c. That of Proxmox VE 7 and 8 never names the caller.
@@ -104,3 +115,6 @@ export const signs = {
     /^(\w[\w.-]{0,31}) : (?:[A-Z]+=\S* ; )+COMMAND=\S*\/(?:systemctl )?(?:reboot|poweroff|halt|shutdown)(?: |$)/,
   ),
 } satisfies Record<string, Sign>
+
+/** What the kernel says of its own trouble. A verdict shows it even where it proves no cause. */
+export const kernelTrouble: Sign = anyOf(signs.kernelFault, signs.outOfMemory, signs.panic)

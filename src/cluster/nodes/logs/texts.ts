@@ -39,6 +39,7 @@ const en = {
     noRequester: 'The log does not say who asked. If it came from Proxmox, /var/log/pveproxy/access.log has the user.',
     proxmoxUser: 'The user is in /var/log/pveproxy/access.log.',
     logEnds: 'That is how a power cut, a hardware fault or a frozen kernel looks.',
+    kernelTrouble: 'Its kernel had reported trouble: see the lines below.',
     ambiguous: 'These lines do not prove one cause.',
   },
   advice: {
@@ -95,6 +96,7 @@ const es: Bilingual<typeof en>['es'] = {
       'El registro no dice quién lo pidió. Si fue desde Proxmox, el usuario está en /var/log/pveproxy/access.log.',
     proxmoxUser: 'El usuario está en /var/log/pveproxy/access.log.',
     logEnds: 'Así se ve un corte de energía, una falla de hardware o un kernel congelado.',
+    kernelTrouble: 'Su kernel había informado problemas: mira las líneas de abajo.',
     ambiguous: 'Estas líneas no prueban una causa.',
   },
   advice: {

@@ -1,5 +1,6 @@
 /** Logs written for this test in the format of journalctl, so that the verdicts do not rest on the simulator's lines alone. */
 import { describe, expect, test } from 'vitest'
+import { adviseOn } from '../../../../src/cluster/nodes/logs/describe-verdict.ts'
 import { judgeEndedBoot } from '../../../../src/cluster/nodes/logs/judge.ts'
 import { parseLog } from '../../../../src/cluster/nodes/logs/parse-log.ts'
 import { findDeparture } from '../../../../src/cluster/nodes/logs/survivors.ts'
@@ -203,5 +204,35 @@ describe('no cause is given', () => {
 
   test('if the node announced its departure and its log shows no shutdown', () => {
     expect(judge([], { survivor: vanishes('03:00:07').slice(0, 2) }).cause).toBe('ambiguous')
+  })
+})
+
+describe('trouble that the kernel has reported', () => {
+  const laterLine = '03:00:00 pvestatd[7]: status update time (5.1 seconds)'
+  const advise = (finding: ReturnType<typeof judge>) =>
+    adviseOn({ ...finding, node: 'pve3', bootedAtSeconds: 0 }, { language: 'en', tz: 'UTC' })
+
+  test.each([
+    'general protection fault, probably for non-canonical address 0xffff100000000008: 0000 [#1] PREEMPT SMP NOPTI',
+    'watchdog: BUG: soft lockup - CPU#3 stuck for 26s! [kvm:2090]',
+    'BUG: kernel NULL pointer dereference, address: 0000000000000008',
+    'INFO: task txg_sync:412 blocked for more than 120 seconds.',
+    'mce: [Hardware Error]: Machine check events logged',
+  ])('is shown instead of advice on the power supply: %s', (text) => {
+    const finding = judge([`02:55:00 kernel: ${text}`, laterLine])
+    expect(finding).toMatchObject({ cause: 'ambiguous', evidence: [{ text, atSeconds: toSeconds('02:55:00') }] })
+    expect(advise(finding)).toContain('Read the log')
+  })
+
+  test('is shown before an orderly reboot too', () => {
+    const finding = judge([memoryKill('02:50:00', 'corosync'), ...reboot])
+    expect(finding.cause).toBe('reboot')
+    expect(finding.evidence[0]?.text).toContain('(corosync)')
+    expect(advise(finding)).toContain('Read the log')
+  })
+
+  test('does not include the crash of a program', () => {
+    const crash = '02:59:00 kernel: traps: php[77] general protection fault ip:7f2 sp:7ff error:0 in libc.so.6'
+    expect(judge([crash, laterLine])).toMatchObject({ cause: 'log-ends', evidence: [] })
   })
 })
