@@ -1,6 +1,6 @@
 /** Makes changes of the entries of the audit trail: one for each job, with the person behind Quorum's token. */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
-import type { AuditRecord } from '../../core/audit.ts'
+import type { AuditKind, AuditRecord } from '../../core/audit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { isUpid, parseUpid } from '../../proxmox/tasks/upid.ts'
 import { hasFailed } from '../watch/backup-results.ts'
@@ -37,6 +37,9 @@ const isAuditOnly = (path = ''): boolean => /^(?:access|team) /.test(path)
 
 /** These change nothing that lasts, or are told with their incident or job. */
 const isRoutine = (path = ''): boolean => /^(?:incident |job |class |language$|node update-check$)/.test(path)
+
+/** A question has the id of its job before there is one. Only these entries show that the job was queued. */
+const kindsOfJob: readonly AuditKind[] = ['ordered', 'retried', 'started', 'effect', 'upid', 'cancelled', 'ended']
 
 /** The VMID of a task, if it is about a guest. */
 export const vmidOfTask = ({ id }: Pick<Task, 'id'>): number | undefined =>
@@ -113,6 +116,8 @@ function toClusterMs({ at }: AuditRecord, { clockReadings }: Lookups): number {
 }
 
 function toChange(records: readonly AuditRecord[], ordered: AuditRecord | undefined, lookups: Lookups): Change[] {
+  if (!records.some(({ kind }) => kindsOfJob.includes(kind))) return []
+
   const { path = '', line, plan, approvals = [] } = ordered ?? records[0]!
   const end = records.findLast(({ kind }) => kind === 'ended' || kind === 'cancelled')
 

@@ -23,6 +23,18 @@ describe('changes', () => {
     expect([...night.lines('db'), ...night.lines('pve2')]).toEqual([])
   })
 
+  test.each(['dropped', 'rejected', 'expired', 'confirmed'] as const)(
+    'a question that was only %s is no change',
+    (kind) => {
+      const night = new Night()
+      const who = { identity: 'slack:U1', person: 'ana' }
+      night.record('01:00', { kind: 'asked', job: 'j-stop', path: 'vm stop', who })
+      night.record('01:01', { kind, job: 'j-stop', path: 'vm stop', who })
+
+      expect(night.lines()).toEqual([])
+    },
+  )
+
   test('a failure is told as an attempt, with one line of the reason', () => {
     const night = new Night()
     const task = night.task('02:14', 'qmstart 100', { ...byQuorum, exit: 'no `space`\n\u001b left' })
