@@ -1,9 +1,11 @@
 import type { AuditEntry } from '../audit.ts'
+import { withField } from '../cards/marks.ts'
 import { shortTitle, showOnCard } from '../cards/order-card.ts'
 import { CardStage } from '../cards/outbox.ts'
-import { type Answer, answer, type ChangePlan, type Plan, type RunPlan } from '../command.ts'
+import type { Answer, ChangePlan, Plan, RunPlan } from '../command.ts'
 import { Unavailable } from '../errors.ts'
 import type { DispatchServices } from '../events.ts'
+import { type HiddenList, judgesWholeLists, noteHiddenLists, withHiddenLists } from '../evidence/hidden-lists.ts'
 import { withCurrentGuests } from '../guests/current-guests.ts'
 import { retryWithCurrentNames } from '../guests/renamed-guests.ts'
 import { fill } from '../language.ts'
@@ -50,26 +52,33 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
 
   const beganAtMs = Date.now()
   const client = cluster === '' ? undefined : services.clusters.get(cluster)
-  const planning = client ? retryWithCurrentNames(withCurrentGuests(client), planWith) : planWith()
-  const plan = await planning.catch((error) => {
+  let reader = client && withCurrentGuests(client)
+  let hidden: HiddenList[] = []
+  if (reader && judgesWholeLists(command)) {
+    reader = withHiddenLists(reader, (found) => {
+      hidden = found
+    })
+  }
+
+  const planning = reader ? retryWithCurrentNames(reader, planWith) : planWith()
+  const commandPlan = await planning.catch((error) => {
     const hasTimedOut = error === signal.reason
     throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
   })
 
+  const plan = noteHiddenLists(commandPlan, hidden, { command, cluster, language })
   if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
   await refuseUnlessItCanWait(order, plan, services)
 
   const viewpoint = client?.nodeReadWithoutQuorum?.(beganAtMs)
   if (plan.kind !== 'answer' || viewpoint === undefined) return plan
-  return answer(withViewpoint(plan.answer, viewpoint, services.words[language]))
+  return { ...plan, answer: withViewpoint(plan.answer, viewpoint, services.words[language]) }
 }
 
 /** A node without quorum calls every node that it does not reach offline, so the card says whose word that is. */
 function withViewpoint(card: Answer, node: string, { say }: Words): Answer {
   const field: Field = { name: say.viewpoint, value: fill(say.viewpointWithoutQuorum, { node }), tone: 'warning' }
-  const marked = { ...card, fields: [...(card.fields ?? []), field] }
-  if (card.abridged) marked.abridged = { ...card.abridged, fields: [...(card.abridged.fields ?? []), field] }
-  return marked
+  return withField(card, field)
 }
 
 /**

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import type { HiddenList } from '../../core/evidence/hidden-lists.ts'
 import { compareNames } from '../stable-order.ts'
 import { GuestStatus } from './guest.ts'
 import { Flag, ListText, listsOf, Num, present, rowsOf, Text } from './parse.ts'
@@ -8,6 +9,8 @@ export interface Resources {
   guests: Guest[]
   nodes: Node[]
   storages: StorageOnNode[]
+  /** In a plan: the lists of which the token may not see everything. */
+  hidden?: HiddenList[]
 }
 
 /** For some seconds after its creation Proxmox knows neither name, sizes nor status of a guest. */

@@ -1,7 +1,6 @@
-import { collectionOf } from '../../../cluster/access/rights.ts'
-import { reads } from '../../../core/needs.ts'
+import { findHiddenLists } from '../../../core/evidence/hidden-lists.ts'
 import type { Check } from '../check.ts'
-import { hasPrivilege, unknown } from '../unknown.ts'
+import { unknown } from '../unknown.ts'
 
 /** Proxmox leaves what a token may not see out of its lists without an error, so the other checks would find nothing wrong. */
 export const visibility: Check = {
@@ -9,9 +8,7 @@ export const visibility: Check = {
   title: { en: 'Guests and storages hidden from the token', es: 'Guests y almacenamientos ocultos para el token' },
   kinds: [],
   async checkCluster({ proxmox, cluster }) {
-    const permissions = await proxmox.permissions()
-    return [reads.guests, reads.storages]
-      .filter(({ path, privileges }) => !hasPrivilege(permissions, path, privileges[0]))
-      .map(({ path, privileges }) => unknown('privilege', cluster, `${privileges[0]} (${collectionOf(path)})`))
+    const hidden = findHiddenLists(await proxmox.permissions())
+    return hidden.map(({ reason }) => unknown(reason.kind, cluster, reason.detail))
   },
 }
