@@ -3,7 +3,14 @@ import type { CdromDrive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { isDriversIso } from '../../src/cluster/guests/create/presets.ts'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
-import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from '../../src/cluster/guests/guest.ts'
+import {
+  decidedOn,
+  essentialsOf,
+  type GuestFacts,
+  guestTitle,
+  readGuest,
+  refuseLocked,
+} from '../../src/cluster/guests/guest.ts'
 import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { findStartBlockers, isLocalStorage } from '../../src/cluster/ha/prediction/start-blockers.ts'
 import { readStartFacts } from '../../src/cluster/ha/prediction/start-facts.ts'
@@ -181,7 +188,8 @@ export default defineCommand({
     const clicks = [say('clickSelect', { vmid, name, node }), isEject ? say('clickEject', { drive }) : clickToInsert]
     if (boot) clicks.push(say('clickBoot', { drive }))
 
-    return run(vmCdrom.job({ vmid, name, drive, to: newDisc, was: existing?.disc, addsToBootOrder }), {
+    const job = vmCdrom.job({ vmid, name, drive, to: newDisc, was: existing?.disc, addsToBootOrder })
+    return run(job, {
       title: say(isEject ? 'ejectTitle' : 'insertTitle', values),
       running: say(isEject ? 'ejecting' : 'inserting', values),
       node,
@@ -197,6 +205,7 @@ export default defineCommand({
         clicks,
       },
       state: decidedOn(facts),
+      essentials: essentialsOf(facts, job),
     })
   },
 })

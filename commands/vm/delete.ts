@@ -127,6 +127,8 @@ export default defineCommand({
         clicks: [say('clickSelect', { vmid, name, node }), say('clickMore'), say('clickConfirm', { vmid })],
       },
       state: decidedOn(facts),
+      // A new note or snapshot may be a reason to keep the guest, so here every edit counts.
+      essentials: { ...decidedOn(facts), digest: null, settings: { ...config, digest: null }, vmid },
     })
   },
 })

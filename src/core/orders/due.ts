@@ -1,5 +1,5 @@
 /** Decides whether a scheduled job that is due runs as it was agreed, and asks its requester if it does not. */
-import { showChange } from '../cards/order-card.ts'
+import { planFields, showChange } from '../cards/order-card.ts'
 import { CardStage } from '../cards/outbox.ts'
 import { describeRequest } from '../cards/request.ts'
 import type { RunPlan } from '../command.ts'
@@ -7,7 +7,7 @@ import { Refused } from '../errors.ts'
 import type { DispatchServices } from '../events.ts'
 import { fill } from '../language.ts'
 import { moment } from '../time.ts'
-import { hashEssentials, isAgreedPlan } from './agreed-plan.ts'
+import { hasSameEssentials, isAgreedPlan, listChangedEssentials } from './agreed-plan.ts'
 import { approvalsNeeded, askToConfirm, mayDecideAlone } from './approvals.ts'
 import { notifyOfDueQuestion } from './notify.ts'
 import type { Order, OrderedJob } from './order.ts'
@@ -36,8 +36,7 @@ export function findObstacle(
 ): Obstacle | undefined {
   if (isLate(job, services.now())) return history === 'lossy' ? 'late-after-loss' : 'late'
 
-  const hasSameEssentials = job.essentials !== undefined && job.essentials === hashEssentials(plan, services)
-  if (!hasSameEssentials && !isAgreedPlan(plan, job.plan, job, services)) return 'changed'
+  if (!hasSameEssentials(job, plan, services) && !isAgreedPlan(plan, job.plan, job, services)) return 'changed'
 
   const lacksApprovals = approvalsNeeded(job, plan, services) > job.approvedBy.length
   const isDecidedAlone = job.isConfirmed && mayDecideAlone(job, services)
@@ -84,12 +83,24 @@ export async function askWhenDue(
   const asked: Order = { ...order, card: questionCardOf(job, services), run: 0, askedAt: nowMs }
   const expiresAt = nowMs + answerWithinMs
 
-  const reason = fill(texts.obstacles[obstacle], { time: formatDueTime(job.dueAtMs, job), minutes: maxLateMinutes })
+  let reason = fill(texts.obstacles[obstacle], { time: formatDueTime(job.dueAtMs, job), minutes: maxLateMinutes })
+  const changes = obstacle === 'changed' ? listChanges(job, plan, services) : []
+  if (changes.length > 0) reason += ` ${fill(texts.changes, { changes: changes.join(', ') })}`
   const offer = fill(texts.confirmNow, { asker: describeRequest(job).by, until: moment(expiresAt, job) })
 
   await auditOrder('asked', asked, services, { changePlan: plan })
   await askToConfirm(asked, plan, services, { question: { text: `${reason}\n${offer}`, expiresAt } })
   await pointToQuestion(job, services)
+}
+
+/** What differs since the order: the essentials of the plan, or else the fields of its card. */
+function listChanges(job: DueJob, plan: RunPlan, services: DispatchServices): string[] {
+  const essentials = listChangedEssentials(job, plan, services)
+  if (essentials.length > 0) return essentials
+
+  const fields = planFields(plan, services.words[job.language])
+  const changed = fields.filter(({ name, value }) => !job.shows.some((old) => old.name === name && old.value === value))
+  return [...new Set(changed.map(({ name }) => name))]
 }
 
 /** Closes the card of the job, and notifies its requester of the question. */

@@ -107,8 +107,8 @@ export interface OrderedJob extends Order, Approved {
 
   /** The hash of the plan that it was ordered with, if a command has planned it. */
   plan?: string
-  /** For a job with a time: the hash of its plan's `essentials`, if it has any. */
-  essentials?: string | undefined
+  /** For a job with a time: the hashes of its plan's `essentials`, if it has any. Format 3 stored one for them all. */
+  essentials?: Record<string, string> | string | undefined
   /** Somebody had to confirm it. */
   isConfirmed?: boolean
   /** This is copied from its `RunPlan`. */

@@ -18,6 +18,7 @@ const en = {
       'This was scheduled for {time}, more than {minutes} minutes ago. Redis was restarted or restored since, so check with `task list` that it has not run already.',
     approvals: 'This was scheduled for {time}, but did not start: it needs more approvals by now.',
   },
+  changes: 'Changed: {changes}.',
   confirmNow: '{asker} can confirm until {until} to run it at once.',
   checkedNow: 'Nothing was scheduled: a command with `at:` must also be possible now.',
 }
@@ -40,6 +41,7 @@ const es: typeof en = {
       'Estaba programado para el {time}, hace más de {minutes} minutos. Desde entonces Redis se reinició o se restauró, así que comprueba con `task list` que no se haya ejecutado ya.',
     approvals: 'Estaba programado para el {time}, pero no empezó: ahora necesita más aprobaciones.',
   },
+  changes: 'Cambió: {changes}.',
   confirmNow: '{asker} puede confirmar hasta el {until} para ejecutarlo de inmediato.',
   checkedNow: 'No se programó nada: un comando con `at:` también debe ser posible ahora.',
 }
