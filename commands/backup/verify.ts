@@ -8,6 +8,7 @@ import {
   storageField,
 } from '../../src/cluster/backups/restore-plan.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/free-memory.ts'
 import { guestCliName } from '../../src/cluster/guests/guest.ts'
 import { arg, MiB } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
@@ -95,10 +96,11 @@ export default defineCommand({
     if (usesRoot) warnings.push(fill(words.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))
 
     // A copy that root@pam restores is not started, so it needs no memory.
-    const { memory, maxMemory } = resources.nodes.find(({ name }) => name === order.node)!
-    const freeBytes = maxMemory - memory
+    const nodes = await readNodesWithoutCaches(context.proxmox, resources)
+    const target = nodes.find(({ name }) => name === order.node)!
+    const freeBytes = freeMemoryOf(target)
     const needBytes = original?.maxMemory ?? parseConfig(plan.archived).memoryMiB * MiB
-    const lacksMemory = maxMemory > 0 && freeBytes < needBytes
+    const lacksMemory = target.maxMemory > 0 && freeBytes < needBytes
     if (!usesRoot && lacksMemory) {
       throw new Refused('no-memory-for-copy', { node: order.node, freeBytes, needBytes, guest: args.guest })
     }

@@ -5,6 +5,7 @@ import {
   openFirst,
   warnOfClosedNode,
 } from '../../src/cluster/guests/create/closed-nodes.ts'
+import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/free-memory.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestsNamed, type HaSite, readHa } from '../../src/cluster/guests/ha-state.ts'
 import {
@@ -139,7 +140,8 @@ export default defineCommand({
 
     const drainedNodes = drains.map((drain) => drain.node)
     const closed = findClosedNodes(site, drainedNodes)
-    const target = findNode(site.nodes, args.target ?? chooseTarget(site.nodes, closed), cluster).name
+    const wantedTarget = args.target ?? chooseTarget(await readNodesWithoutCaches(proxmox, site), closed)
+    const target = findNode(site.nodes, wantedTarget, cluster).name
     const isClosedByHa = closed.has(target) && closed.get(target) !== 'drained'
     if (args.target === undefined && isClosedByHa) throw new Refused('rescue-closed-target', { node, target })
 
@@ -200,7 +202,7 @@ function refuseOtherGuests(site: HaSite, node: string, wanted: readonly Guest[])
 
 /** Memory counts in whole GiB, since it changes every second and people confirm this choice. */
 function chooseTarget(nodes: readonly Node[], closed: ClosedNodes): string {
-  const freeGib = ({ maxMemory, memory }: Node): number => Math.floor((maxMemory - memory) / GiB)
+  const freeGib = (node: Node): number => Math.floor(freeMemoryOf(node) / GiB)
   const online = nodes.filter(isUp)
   online.sort((a, b) => freeGib(b) - freeGib(a) || a.name.localeCompare(b.name))
   return openFirst(online, closed)[0]?.name ?? ''

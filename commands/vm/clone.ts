@@ -108,7 +108,7 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, proxmox, cluster, say, signal } = context
-    const source = await readGuest(proxmox, args.source, cluster, signal)
+    const source = await readGuest(proxmox, args.source, cluster, signal, args.node)
     const { guest } = source
     // Proxmox copies neither a container nor the state of a TPM while the guest runs.
     if (guest.kind === 'lxc' || source.config.tpmstate0 !== undefined) refuseRunning(source)

@@ -6,6 +6,7 @@ import {
   openFirst,
   warnOfClosedNode,
 } from '../../src/cluster/guests/create/closed-nodes.ts'
+import { freeMemoryOf, withoutZfsCaches } from '../../src/cluster/guests/free-memory.ts'
 import { type GuestFacts, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
@@ -228,7 +229,8 @@ export default defineCommand({
 
     const drained = (await services.drains.list(cluster)).map((drain) => drain.node)
     const closed = findClosedNodes(migrationFacts.site.ha, drained)
-    const target = findNode(nodes, args.node ?? chooseTarget(migrationFacts, facts, closed), cluster)
+    const candidates = withoutZfsCaches(nodes, migrationFacts.site.zfsCaches)
+    const target = findNode(candidates, args.node ?? chooseTarget(migrationFacts, facts, closed), cluster)
     const node = target.name
     if (node === guest.node) return answer({ title: say('there', { guest: guestTitle(guest), node }), state: 'ok' })
 
@@ -260,7 +262,7 @@ export default defineCommand({
     const localDisks = localDisksOf(migrationFacts.site, vmid).map(({ key }) => key)
     const migration = { target: node, running, localDisks: args.local || localDisks.length > 0, storage }
 
-    const freeBytes = target.maxMemory - target.memory
+    const freeBytes = freeMemoryOf(target)
     const lacksMemory = running && target.maxMemory > 0 && freeBytes < guest.maxMemory
     const warnings: string[] = []
     if (lacksMemory)

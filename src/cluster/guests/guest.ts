@@ -36,6 +36,7 @@ export const nameKey = (kind: Guest['kind']) => (kind === 'qemu' ? 'name' : 'hos
 /**
  * Finds the guest that a person named and reads it from its own node, in three requests. `vm start` also finds containers,
  * and `ct start` VMs.
+ * @param cloneNode the node for a clone. Without shared storage, people keep a template of the same name on each node.
  * @throws Refused `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `node-offline`
  */
 export async function readGuest(
@@ -43,9 +44,10 @@ export async function readGuest(
   given: string,
   cluster: string,
   signal: AbortSignal,
+  cloneNode?: string,
 ): Promise<GuestFacts> {
   const resources = await readResources(proxmox, signal)
-  const listed = findGuest(resources.guests, given, cluster)
+  const listed = findTemplateOn(resources.guests, given, cloneNode) ?? findGuest(resources.guests, given, cluster)
   findNode(resources.nodes, listed.node, cluster)
 
   const [config, state] = await Promise.all([
@@ -62,6 +64,15 @@ export async function readGuest(
   const isNameTypable = !/\s|^\d+$/.test(guest.name)
   const called = isNameUnique && isNameTypable ? guest.name : String(guest.vmid)
   return { ...resources, guest, config, state, tool: guestCliName(guest), sid, called }
+}
+
+function findTemplateOn(guests: readonly Guest[], name: string, node: string | undefined): Guest | undefined {
+  const vmids = guestsCalled(guests, name)
+  const namesakes = guests.filter(({ vmid }) => vmids.includes(vmid))
+  if (namesakes.length < 2 || !namesakes.every(({ template }) => template)) return undefined
+
+  const onNode = namesakes.filter((template) => template.node.toLowerCase() === node?.toLowerCase())
+  return onNode.length === 1 ? onNode[0] : undefined
 }
 
 /**

@@ -114,6 +114,8 @@ export function findObstacles(
   /** Unlike a recovery by HA, a migration can move a template and copy what is local. */
   function findMigrationReason({ code, values: { key, storage } }: StartBlocker): Obstacle['why'] | undefined {
     if (code === 'ha-template') return undefined
+    // Proxmox migrates without looking at snippets, and many admins keep a copy on each node.
+    if (key === 'cicustom' || key === 'hookscript') return undefined
     if (code === 'ha-bridge' && !guest.running) return undefined
     if (key === cloudInit?.key && isLocalStorage(storage, site) && hasTargetStorage(storage)) return undefined
 

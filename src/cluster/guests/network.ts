@@ -85,7 +85,7 @@ export function nicChanges(
 
   // A container has its address in the card, and a VM in a key of cloud-init.
   if (setsAddress && isVm) {
-    requireCloudInit(facts)
+    requireCloudInit(facts, 'network')
     const addressKey = `ipconfig${index}`
     const address = parseOptions(config[addressKey])
     changes.push(createChange(config, addressKey, { ...address, ...addressOptions(args, address) }, words))

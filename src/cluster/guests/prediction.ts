@@ -3,11 +3,13 @@ import { requestEach } from '../../core/parallel.ts'
 import type { Words } from '../../core/ports.ts'
 import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox, Qdevice, Votes } from '../../proxmox/port.ts'
 import { readStartFacts, type StartFacts } from '../ha/prediction/start-facts.ts'
+import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
 import { type HaSite, readHa, sidOf } from './ha-state.ts'
 
 /** What a prediction needs to know of a cluster. */
 export interface SiteFacts extends StartFacts {
   ha: HaSite
+  zfsCaches: ZfsCaches
   status: ClusterStatus
   /** Missing if corosync.conf cannot be read. */
   votes?: Votes[]
@@ -38,9 +40,12 @@ export async function readSite(
     const config = await proxmox.guestConfig(guest, { signal }).catch(() => undefined)
     if (config) configs.set(guest.vmid, config)
   })
-  const startFacts = await readStartFacts(proxmox, [...configs.values()], signal)
+  const [startFacts, zfsCaches] = await Promise.all([
+    readStartFacts(proxmox, [...configs.values()], signal),
+    readZfsCaches(proxmox, ha),
+  ])
 
-  const site: SiteFacts = { ha, status, qdevice, ...startFacts, configs }
+  const site: SiteFacts = { ha, status, qdevice, ...startFacts, configs, zfsCaches }
   if (votes) site.votes = votes
   if (options) site.options = options
   return site

@@ -171,7 +171,7 @@ function refuseUnsupportedSettings(facts: GuestFacts, settings: Settings): void 
     const vmOnlySetting = vmOnlySettings.find((name) => settings[name] !== undefined)
     if (vmOnlySetting) throw new Refused('not-for-containers', { arg: vmOnlySetting })
   }
-  if (settings.user !== undefined || settings.key !== undefined) requireCloudInit(facts)
+  if (settings.user !== undefined || settings.key !== undefined) requireCloudInit(facts, 'user')
 }
 
 function refuseUnusableSizes({ guest, config, nodes }: GuestFacts, { cores = 0, memory, balloon }: Settings): void {

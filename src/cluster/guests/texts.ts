@@ -266,6 +266,14 @@ export const guestErrorsEn = {
   'unknown-bridge': { says: 'Node {node} has no bridge {given}. It has: {bridges}.', hint: 'node network {node}' },
   'missing-bridge': { says: 'The node has no bridge {bridge}.', hint: 'vm nic set {vmid} bridge:NAME' },
   'gateway-without-address': { says: 'A gateway needs a fixed IP address.', hint: 'ip:192.168.1.50/24' },
+  'user-from-snippet': {
+    says: '{guest} gets its users and keys from the snippet {snippet}, which overrides what you give here.',
+    hint: 'Leave out the user and the key, or put them into that snippet.',
+  },
+  'network-from-snippet': {
+    says: '{guest} gets its addresses from the snippet {snippet}, which overrides what you give here.',
+    hint: 'Leave out the addresses, or put them into that snippet.',
+  },
   'no-cloud-init': {
     says: '{guest} has no cloud-init drive, so Proxmox cannot set its user, key or address.',
     hint: 'vm create NAME image:debian-13   # creates a VM that has one',
@@ -391,6 +399,14 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
   'unknown-bridge': 'El nodo {node} no tiene el bridge {given}. Tiene: {bridges}.',
   'missing-bridge': 'El nodo no tiene el bridge {bridge}.',
   'gateway-without-address': 'Una puerta de enlace necesita una dirección IP fija.',
+  'user-from-snippet': {
+    says: '{guest} toma sus usuarios y claves del snippet {snippet}, que reemplaza lo que indiques aquí.',
+    hint: 'Omite el usuario y la clave, o ponlos en ese snippet.',
+  },
+  'network-from-snippet': {
+    says: '{guest} toma sus direcciones del snippet {snippet}, que reemplaza lo que indiques aquí.',
+    hint: 'Omite las direcciones, o ponlas en ese snippet.',
+  },
   'no-cloud-init': {
     says: '{guest} no tiene unidad de cloud-init, así que Proxmox no puede configurar su usuario, su clave ni su dirección.',
     hint: 'vm create NOMBRE image:debian-13   # crea una VM que sí la tiene',

@@ -2,6 +2,7 @@
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
+import { freeMemoryOf } from '../guests/free-memory.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from '../guests/migration.ts'
 import type { MoveFromNode } from '../nodes/maintenance/move-guests.ts'
@@ -42,7 +43,7 @@ export function planReturn(
   const closedReason =
     drainedNode?.intake === 'maintenance' || drainedNode?.intake === 'not-ready' ? drainedNode.intake : undefined
   // A node that has just booted has not reported its memory yet.
-  let freeBytes = drainedNode?.maxMemory ? drainedNode.maxMemory - drainedNode.memory : Number.POSITIVE_INFINITY
+  let freeBytes = drainedNode?.maxMemory ? freeMemoryOf(drainedNode) : Number.POSITIVE_INFINITY
 
   const awayGuests = model.guests.filter((guest) => sids.includes(guest.sid) && guest.node !== node)
   const moves: MoveFromNode[] = []

@@ -1,5 +1,6 @@
 // A drain migrates all guests off a node, so that the node can be maintained.
 import type { Words } from '../../core/ports.ts'
+import { freeMemoryOf } from '../guests/free-memory.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from '../guests/migration.ts'
 import { allowedNodes, preferredNodes } from './affinity.ts'
@@ -33,7 +34,7 @@ export interface Drain {
   stays: Stay[]
 }
 
-/** The node that a guest moves to, or else the reason why HA does not move it, if that is known. */
+/** The node that a guest moves to, or else the reason why it stays, if that is known. */
 interface TargetChoice {
   target?: string | undefined
   why?: Stay['why']
@@ -63,7 +64,7 @@ export function planDrain(
   const { predictions } = predictNodeLoss({ ...model, scheduler: 'basic' }, { node, kind: 'migrate' })
 
   const receivers = openNodesOf(model).filter(({ name }) => name !== node && !avoid.includes(name))
-  const freeMemory = new Map(receivers.map(({ name, memory, maxMemory }) => [name, maxMemory - memory]))
+  const freeMemory = new Map(receivers.map((receiver) => [receiver.name, freeMemoryOf(receiver)]))
   const context: DrainContext = { facts, node, mayCopyDisks: copies, freeMemory }
 
   const drain: Drain = { moves: [], stays: [] }
@@ -88,7 +89,10 @@ function chooseTarget(context: DrainContext, guest: ModelGuest, prediction: Pred
 
   const managed = findManagedGuest(facts.model, guest.sid)
   if (managed) return chooseByHa(facts.model, managed, candidates, prediction)
-  return { target: findNodeWithMostFreeMemory(guest, candidates, freeMemory) }
+
+  const target = findNodeWithMostFreeMemory(guest, candidates, freeMemory)
+  const mayHideRoom = candidates.some((candidate) => facts.site.zfsCaches.get(candidate) === 'unknown')
+  return target === undefined && mayHideRoom ? { why: 'zfs-cache' } : { target }
 }
 
 /** Finds the node to which HA moves the guest, among those where it can start. */
@@ -153,11 +157,11 @@ function planMove(
 function explainStay(
   context: DrainContext,
   guest: ModelGuest,
-  haReason: Stay['why'] | undefined,
+  knownReason: Stay['why'] | undefined,
 ): Pick<Stay, 'why' | 'key'> {
-  const wouldHaMove = haReason === undefined || haReason === 'rule'
+  const wouldHaMove = knownReason === undefined || knownReason === 'rule'
   if (wouldHaMove && fitsNodeInMaintenance(context, guest)) return { why: 'others-in-maintenance', key: '' }
-  if (haReason) return { why: haReason, key: '' }
+  if (knownReason) return { why: knownReason, key: '' }
 
   // A local disk is the reason only if copying it would help.
   const obstaclesByTarget = [...context.freeMemory.keys()].map((target) => listObstacles(context, guest, target))

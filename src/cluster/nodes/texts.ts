@@ -193,6 +193,8 @@ export const hostsEn = {
     memory: '{node} has too little free memory',
     'node-offline': 'its node is offline',
     bridge: '{key} uses a bridge that other nodes lack',
+    'zfs-cache':
+      'no other node reports enough free memory, but ZFS has an unknown part of it as cache. Migrate it yourself if there is room',
     'no-node': 'no other node that is online and not drained can run it',
   },
 }
@@ -374,6 +376,8 @@ export const hostsEs: typeof hostsEn = {
     memory: '{node} no tiene suficiente memoria libre',
     'node-offline': 'su nodo está fuera de línea',
     bridge: '{key} usa un bridge que otros nodos no tienen',
+    'zfs-cache':
+      'ningún otro nodo informa suficiente memoria libre, pero ZFS usa una parte desconocida como caché. Mígralo tú si hay lugar',
     'no-node': 'ningún otro nodo en línea y sin vaciar puede ejecutarlo',
   },
 }

@@ -12,6 +12,15 @@ import {
 import { isOn, parseList, parseOptions } from './grammar.ts'
 import { type Nic, parseNics } from './nics.ts'
 
+/** A file on a storage that Proxmox reads at each start. The start fails on a node that lacks it. */
+export interface Snippet {
+  key: 'cicustom' | 'hookscript'
+  /** For `cicustom`, the part of cloud-init's data that it replaces: `user`, `network`, `meta` or `vendor`. */
+  part?: string
+  volid: string
+  storage: string
+}
+
 /**
  * What the configuration of a VM or container means, with Proxmox's defaults. It says nothing about snapshots: a guest can
  * have some without a `parent`, so only `proxmox.snapshots()` knows.
@@ -26,6 +35,7 @@ export interface ParsedConfig {
   cloudInit: CloudInitDrive | undefined
   /** The root file system of a container; of a VM the first disk in the boot order, or else its first disk. */
   systemDisk: Disk | undefined
+  snippets: readonly Snippet[]
   nics: readonly Nic[]
   devices: readonly Device[]
   /** Such as `lxc.apparmor.profile: unconfined`. Only root can write them. */
@@ -80,6 +90,7 @@ function parseValues(config: GuestConfig): ParsedConfig {
     cdroms: drives.filter((drive) => drive.kind === 'cdrom'),
     cloudInit: drives.find((drive) => drive.kind === 'cloud-init'),
     systemDisk: findSystemDisk(disks, ['rootfs', ...bootOrder, ...parseList(config.bootdisk)]),
+    snippets: parseSnippets(config, drives),
     nics: parseNics(config),
     devices: parseDevices(config),
     lxcLines: parseLxcLines(config.lxc),
@@ -96,6 +107,16 @@ function parseValues(config: GuestConfig): ParsedConfig {
     isTemplate: isOn(config.template),
     createdAtSeconds: ctime === undefined ? undefined : Number(ctime),
   }
+}
+
+function parseSnippets({ cicustom, hookscript }: GuestConfig, drives: readonly Drive[]): Snippet[] {
+  const toFile = (volid = '') => ({ volid, storage: volid.split(':')[0]! })
+
+  // Without a cloud-init drive Proxmox does not read `cicustom`.
+  const parts = drives.some(({ kind }) => kind === 'cloud-init') ? Object.entries(parseOptions(cicustom)) : []
+  const snippets = parts.map(([part, volid]): Snippet => ({ key: 'cicustom', part, ...toFile(volid) }))
+  if (hookscript) snippets.push({ key: 'hookscript', ...toFile(hookscript) })
+  return snippets
 }
 
 function findSystemDisk(disks: readonly Disk[], preferredKeys: readonly string[]): Disk | undefined {

@@ -3,6 +3,7 @@ import { isUp } from '../../../core/evidence/node-liveness.ts'
 import { findNode } from '../../../core/guests/find.ts'
 import type { Node, Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
 import { findIso, type Iso, isIsoNamed, isosOn, nodesWithIso } from '../../storage/iso.ts'
+import { freeMemoryOf, readNodesWithoutCaches } from '../free-memory.ts'
 import { type ClosedNodes, openFirst, refuseClosedChoice } from './closed-nodes.ts'
 
 /** What a new VM needs from its node. */
@@ -29,13 +30,14 @@ export async function chooseNode(
   required: Requirements,
   { given, cluster, closed }: { given: string | undefined; cluster: string; closed: ClosedNodes },
 ): Promise<{ node: Node; iso?: Iso }> {
-  const online = resources.nodes.filter(isUp)
+  const nodes = await readNodesWithoutCaches(proxmox, resources)
+  const online = nodes.filter(isUp)
   let candidates: Node[]
   if (given === undefined) {
     const largeEnough = listLargeEnough(online, required, cluster)
     candidates = openFirst(filterByStorage(largeEnough, resources.storages, required.storage), closed)
   } else {
-    const named = findNode(resources.nodes, given, cluster)
+    const named = findNode(nodes, given, cluster)
     refuseTooSmall(named, online, required, closed)
     candidates = [named]
   }
@@ -52,8 +54,6 @@ export async function chooseNode(
 /** Sizes are 0 while Proxmox does not know them, shortly after the start of the node. */
 export const isLargeEnough = ({ cpus, maxMemory }: Node, { cores, memoryBytes }: Requirements) =>
   maxMemory === 0 || (cpus >= cores && maxMemory >= memoryBytes)
-
-export const freeMemoryOf = ({ maxMemory, memory }: Node): number => maxMemory - memory
 
 /** The order in which nodes get new guests: the one with the most free memory first. */
 export const byFreeMemory = (a: Node, b: Node): number =>

@@ -66,6 +66,9 @@ export async function planClone(
   const isOnImageFiles = storages.length > 0 && storages.every(({ type }) => snapshotSupport(type) === 'qcow2')
   if (full && guest.kind === 'qemu' && isOnImageFiles) order.format = 'qcow2'
 
+  const leftSnippets = parseConfig(source.config).snippets.filter(
+    ({ storage }) => node !== guest.node && !findStorage(source.storages, node, storage)?.shared,
+  )
   const nameWarnings = warnOfNamesakes(source.guests, name, words)
   const plan: PlannedClone['plan'] = {
     node: guest.node,
@@ -80,6 +83,7 @@ export async function planClone(
     ],
     warnings: [
       ...nameWarnings,
+      ...leftSnippets.map(({ volid }) => fill(words.newGuest.needsSnippet, { snippet: volid, node })),
       ...warnOfClosedNode(node, closed, words),
       ...storages.filter(({ shared }) => !shared).map(({ storage }) => fill(words.guests.notShared, { storage })),
     ],
@@ -96,7 +100,8 @@ export async function planClone(
 
 /** The nodes on which Proxmox can create a clone: others than that of the source only if all storages are shared with them. */
 export function nodesForClone(source: GuestFacts, givenStorage: string | undefined): GuestFacts['nodes'] {
-  const names = [...listStoragesOfDrives(source), givenStorage].filter((name) => name !== undefined)
+  const snippetStorages = parseConfig(source.config).snippets.map(({ storage }) => storage)
+  const names = [...listStoragesOfDrives(source), ...snippetStorages, givenStorage].filter((name) => name !== undefined)
   const canUse = (node: string, name: string): boolean => {
     const storage = findStorage(source.storages, node, name)
     return storage?.shared === true && storage.status === 'available'

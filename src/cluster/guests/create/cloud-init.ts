@@ -28,9 +28,19 @@ export const cloudImages = {
 export type CloudImage = keyof typeof cloudImages
 export const cloudImageNames = Object.keys(cloudImages) as [CloudImage, ...CloudImage[]]
 
-/** @throws Refused `no-cloud-init` */
-export function requireCloudInit({ config, guest }: GuestFacts): void {
-  if (!parseConfig(config).cloudInit) throw new Refused('no-cloud-init', { guest: guestTitle(guest) })
+/**
+ * Checks that Proxmox will pass this part of the settings on. A snippet replaces all that it would generate for its part.
+ * @throws Refused `no-cloud-init`, `user-from-snippet`, `network-from-snippet`
+ */
+export function requireCloudInit({ config, guest }: GuestFacts, part: 'user' | 'network'): void {
+  const { cloudInit, snippets } = parseConfig(config)
+  if (!cloudInit) throw new Refused('no-cloud-init', { guest: guestTitle(guest) })
+
+  const snippet = snippets.find((candidate) => candidate.part === part)
+  if (!snippet) return
+
+  const values = { guest: guestTitle(guest), snippet: snippet.volid }
+  throw new Refused(part === 'user' ? 'user-from-snippet' : 'network-from-snippet', values)
 }
 
 /** Keys of the configuration that cloud-init reads when the VM starts. Proxmox does not list them as pending. */

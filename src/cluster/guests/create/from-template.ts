@@ -58,7 +58,7 @@ export async function planFromTemplate(
   worker: { job(order: TemplateOrder): JobRequest },
 ): Promise<Plan> {
   const { args, proxmox, cluster, say, services, asker, signal } = context
-  const template = await readGuest(proxmox, given, cluster, signal)
+  const template = await readGuest(proxmox, given, cluster, signal, args.node)
   if (template.guest.kind !== 'qemu' || !template.guest.template) {
     throw new Refused('not-a-vm-template', { source: template.called, new: args.name })
   }
@@ -73,6 +73,7 @@ export async function planFromTemplate(
   const clone = await planClone(context, template, { ...args, node, storage }, closed)
 
   const config = { ...template.config, ...settings }
+  const hasUserSnippet = parseConfig(config).snippets.some(({ part }) => part === 'user')
   const order: TemplateOrder = {
     ...clone.order,
     lifetime: args.for,
@@ -82,7 +83,7 @@ export async function planFromTemplate(
     start: args.start ?? true,
     hasAgent: parseConfig(config).isAgentEnabled,
     address: args.ip === 'dhcp' ? undefined : args.ip?.split('/')[0],
-    user: config.sshkeys && config.ciuser,
+    user: hasUserSnippet ? undefined : config.sshkeys && config.ciuser,
   }
 
   const values = { name: args.name, node, source: template.guest.name }
@@ -121,8 +122,8 @@ const findAddressKey = (template: GuestFacts): string => findFirstNicKey(templat
 
 function planCloudInitSettings(args: TemplateArgs, template: GuestFacts): Settings {
   const { user, key, ip, gateway, dns } = args
-  const needsCloudInit = [user, key, ip, gateway, dns].some((value) => value !== undefined)
-  if (needsCloudInit) requireCloudInit(template)
+  if (user !== undefined || key !== undefined) requireCloudInit(template, 'user')
+  if ([ip, gateway, dns].some((value) => value !== undefined)) requireCloudInit(template, 'network')
   if (!parseConfig(template.config).cloudInit) return {}
 
   const addressKey = findAddressKey(template)

@@ -2,9 +2,9 @@
 
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { seenNow } from '../../../core/guests/find.ts'
-import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Node, Proxmox, StorageConfig, StorageOnNode } from '../../../proxmox/port.ts'
 import { type ClosedNodes, findClosedNodes } from '../../guests/create/closed-nodes.ts'
+import type { ZfsCaches } from '../../guests/free-memory.ts'
 import { readSite } from '../../guests/prediction.ts'
 import { hasStatistics } from '../../nodes/describe-node.ts'
 import { type ClusterModel, modelCluster } from '../cluster-model.ts'
@@ -18,8 +18,7 @@ export interface CapacityFacts {
   closed: ClosedNodes
   /** What `impact` predicts with, but without the guests' configurations. */
   model: ClusterModel
-  /** The bytes of ZFS's cache on each node that has a ZFS storage. Proxmox VE reports them from version 9. */
-  zfsCaches: ReadonlyMap<string, number | 'unknown'>
+  zfsCaches: ZfsCaches
 }
 
 /** The nodes that are online, but whose memory is unknown. */
@@ -48,27 +47,6 @@ export async function readCapacityFacts(
     storageConfigs: site.storages,
     closed: findClosedNodes(site.ha, drainedNodes),
     model: modelCluster(site),
-    zfsCaches: await readZfsCaches(proxmox, storages, signal),
+    zfsCaches: site.zfsCaches,
   }
-}
-
-/** A slow node must not delay the answer. Its cache is then unknown. */
-const cacheTimeoutMs = 800
-
-async function readZfsCaches(
-  proxmox: Proxmox,
-  storages: readonly StorageOnNode[],
-  signal: AbortSignal,
-): Promise<CapacityFacts['zfsCaches']> {
-  const zfsStorages = storages.filter(({ type, status }) => type === 'zfspool' && status === 'available')
-  const nodeNames = [...new Set(zfsStorages.map(({ node }) => node))]
-  const options = { signal: AbortSignal.any([signal, AbortSignal.timeout(cacheTimeoutMs)]) }
-
-  const caches = await requestEach(nodeNames, async (node) => {
-    const samples = await proxmox.nodeUsage(node, 'hour', options).catch(() => [])
-    // The newest minute is often still empty. An older one may be from before a reboot.
-    const bytes = samples.slice(-2).findLast(({ arcsize }) => arcsize !== undefined)?.arcsize
-    return [node, bytes ?? 'unknown'] as const
-  })
-  return new Map<string, number | 'unknown'>(caches)
 }

@@ -2,7 +2,7 @@
 
 import { GiB } from '../../../core/args.ts'
 import type { Node } from '../../../proxmox/port.ts'
-import { freeMemoryOf } from '../../guests/create/choose-node.ts'
+import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { sidOf } from '../../guests/ha-state.ts'
 import { hasStatistics } from '../../nodes/describe-node.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'

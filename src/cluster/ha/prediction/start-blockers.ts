@@ -44,7 +44,7 @@ export function findStartBlockers(
   facts: StartFacts,
   nodes: readonly string[],
 ): StartBlocker[] {
-  const { isTemplate, drives, devices, nics } = parseConfig(config)
+  const { isTemplate, drives, devices, nics, snippets } = parseConfig(config)
   const targets = nodes.filter((node) => node !== guest.node)
   const blockers: StartBlocker[] = []
 
@@ -62,6 +62,12 @@ export function findStartBlockers(
   for (const drive of drives) {
     const storage = 'storage' in drive ? drive.storage : undefined
     addBlockers(drive.key, storage ?? sourceOf(drive), (node) => judgeDrive(drive, guest.vmid, node, facts))
+  }
+
+  // Quorum's tokens may not list snippets, so a copy on the local storage of another node cannot be seen.
+  for (const { key, volid, storage } of snippets) {
+    const isSharedWith = (node: string) => !isLocalStorage(storage, facts) && hasStorage(node, storage, facts)
+    addBlockers(key, volid, (node) => (isSharedWith(node) ? undefined : 'ha-host-file'))
   }
 
   for (const device of devices) {
