@@ -1,5 +1,6 @@
 import type { Scenario } from './scenario.ts'
 import { chatOutage } from './scenarios/chat-outage.ts'
+import { doubtfulReads } from './scenarios/doubtful-reads.ts'
 import { forger } from './scenarios/forger.ts'
 import { hostileInput } from './scenarios/hostile-input.ts'
 import { hosts } from './scenarios/hosts.ts'
@@ -20,6 +21,7 @@ export const scenarios: readonly Scenario[] = [
   hosts,
   upgrade,
   proxmoxFaults,
+  doubtfulReads,
   outages,
   chatOutage,
   forger,

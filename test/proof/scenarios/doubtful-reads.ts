@@ -1,0 +1,176 @@
+/**
+ * Plans each example of each command, and spoils each of its reads in turn. The card from the same cluster without a fault is
+ * the truth, so this needs no expectation for any command, and covers later ones too.
+ *
+ * - After a failed read, a card may say less. It may not say anything new, lose a warning or turn green, unless it names an unknown.
+ * - An answer that reacts to a bad state must not take a made-up word in the same place for the good one.
+ */
+
+import { createHash } from 'node:crypto'
+import { Refused } from '../../../src/core/errors.ts'
+import { observe } from '../../../src/core/evidence/observed.ts'
+import type { Message } from '../../../src/core/message.ts'
+import { planOrder } from '../../../src/core/orders/planning.ts'
+import { readOrder } from '../../../src/core/orders/read-order.ts'
+import { fail, forbidden } from '../../../src/simulator/fault.ts'
+import { haltVm } from '../../../src/simulator/faults/guest-faults.ts'
+import { cutNetwork } from '../../../src/simulator/power.ts'
+import { type InterceptedCall, Reply } from '../../../src/simulator/router.ts'
+import { prepareExamples } from '../../commands/fixtures/example-cluster.ts'
+import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
+import type { Scenario, Tried } from '../scenario.ts'
+import { listStatePlaces, madeUpWord } from '../state-places.ts'
+
+/** A failed read can only hide trouble where there is some. */
+const clusters = ['healthy', 'troubled', 'ceph']
+
+const sampleSeed = process.env.PROOF_SEED ?? '1'
+/** CI tries one of this many examples, and all those of the main questions. */
+const sampleStep = 12
+const mainQuestions = /^(?:status|down|why|impact|ha status)\b/
+
+const readErrors = [fail('injected failure'), forbidden('/, Sys.Audit')]
+const doubtWords =
+  /unknown|unreadable|(?:cannot|could not|may not|not) (?:be )?(?:read|checked|see)|not answer|token lacks|injected failure|Permission check failed/i
+
+export const doubtfulReads: Scenario = {
+  name: 'doubtful-reads',
+  what: 'Each read of each example fails, or gives a made-up state. The card stays true, or names what is unknown.',
+  cases: async ({ short }) => clusters.map((cluster) => `${cluster} ${short ? 'sample' : 'all'}`),
+  async run(name) {
+    const [cluster = '', extent] = name.split(' ')
+    const examples = catalogue.entries.flatMap(({ command }) => (command.cluster === false ? [] : command.examples))
+    const lines = [...new Set(examples.filter(({ asks }) => !asks).map(({ say }) => say))]
+    return tryLines(cluster, extent === 'all' ? lines : lines.filter((line) => isSampled(cluster, line)))
+  },
+}
+
+function isSampled(cluster: string, line: string): boolean {
+  const draw = createHash('sha256').update(`${sampleSeed} ${cluster} ${line}`).digest().readUInt32BE()
+  return mainQuestions.test(line) || draw % sampleStep === 0
+}
+
+export async function tryLines(cluster: string, lines: readonly string[]): Promise<Tried> {
+  const harness = await openCluster(cluster)
+  const tried: Tried = { points: 0, failures: [] }
+  try {
+    for (const line of lines) await tryLine(harness, line, tried)
+  } finally {
+    await harness.close()
+  }
+  return tried
+}
+
+async function openCluster(name: string): Promise<CommandHarness> {
+  const harness = await CommandHarness.open(name === 'ceph' ? { scenario: 'ceph' } : {})
+  const { cluster } = harness.sim
+  if (name !== 'ceph') await prepareExamples(cluster, harness.proxmox)
+
+  cluster.clock.setSpeed(0)
+  await cluster.clock.advance(120)
+  if (name === 'troubled') {
+    haltVm(cluster, 110)
+    cutNetwork(cluster, cluster.nodes[2]!)
+    await cluster.clock.advance(30)
+  }
+  return harness
+}
+
+async function tryLine(harness: CommandHarness, line: string, tried: Tried): Promise<void> {
+  const replies = new Map<string, Reply>()
+  const truth = await plan(harness, line, (read, reply) => replies.set(read, reply).get(read)!)
+
+  for (const [read, reply] of replies) {
+    const planWith = (spoil: () => Reply) => plan(harness, line, (other, real) => (other === read ? spoil() : real))
+
+    for (const error of readErrors) {
+      const card = await planWith(() => {
+        throw error
+      })
+      const fault = findFalseClaim(card, truth)
+      tried.points += 1
+      if (fault) tried.failures.push(`${line}: with ${error.status} for ${read}, it ${fault}`)
+    }
+
+    for (const { name, badWord, put } of listStatePlaces(reply.data)) {
+      const card = await planWith(() => new Reply(put(madeUpWord), reply.extra))
+      tried.points += 1
+      if (!looksAsGood(card, truth)) continue
+
+      const badCard = await planWith(() => new Reply(put(badWord), reply.extra))
+      const dependsOnState = !looksAsGood(badCard, truth)
+      if (dependsOnState) tried.failures.push(`${line}: it takes a made-up word in ${read} for "${name}"`)
+    }
+  }
+}
+
+interface Claims {
+  /** `plan`: it would change the cluster. `unread`: the error of the read is the card. */
+  state: Message['state'] | 'plan' | 'unread'
+  statements: string[]
+  warnings: string[]
+}
+
+/** Only plans the line, so that no trial changes what the next one sees. */
+async function plan(
+  harness: CommandHarness,
+  text: string,
+  rewrite: (read: string, reply: Reply) => Reply,
+): Promise<Claims> {
+  harness.sim.cluster.intercept = async (call, carryOut) => rewrite(nameRead(call), await carryOut())
+  const typed = { event: 'e', identity: 'web:admin', target: 'web:general', text, locales: [] }
+
+  try {
+    const order = await readOrder(typed, { language: 'en', tz: 'UTC' }, harness.services)
+    const planned = await observe(planOrder(order, harness.services))
+    if (!planned.isKnown) return { state: 'unread', statements: [], warnings: [] }
+
+    const { value } = planned
+    if (value.kind === 'answer') return toClaims({ state: 'info', ...value.answer })
+    return { ...toClaims({ title: value.title, state: 'info', fields: value.shows }, value.warnings), state: 'plan' }
+  } catch (error) {
+    if (!(error instanceof Refused)) throw error
+    harness.forgetLanguages()
+    return toClaims(await harness.say(text, 'admin'))
+  }
+}
+
+const nameRead = ({ path, params }: InterceptedCall): string => (params.type ? `${path}?type=${params.type}` : path)
+
+/** These differ between two plans by the clock of this machine. */
+const withoutTimes = (text: string): string => text.replace(/\d{10,}|\d\d:\d\d|\d+ m?s\b/g, 'TIME')
+
+function toClaims({ state, title, text, fields = [], table, error }: Message, warnings: string[] = []): Claims {
+  const texts = [
+    title,
+    text,
+    error?.says,
+    error?.raw,
+    ...fields.map(({ value }) => value),
+    ...(table?.rows.flat() ?? []),
+    ...warnings,
+  ]
+  const statements = texts.flatMap((part) => withoutTimes(part ?? '').split(/\n| · |, |(?<=\.) /)).filter(Boolean)
+  return { state, statements, warnings: warnings.map(withoutTimes) }
+}
+
+function findFalseClaim(card: Claims, truth: Claims): string | undefined {
+  if (card.state === 'unread') return undefined
+  if (card.state === 'ok' && truth.state !== 'ok') return 'turns green'
+
+  const countDoubts = ({ statements }: Claims) => statements.filter((statement) => doubtWords.test(statement)).length
+  const added = card.statements.filter((statement) => !truth.statements.includes(statement))
+  if (countDoubts(card) > countDoubts(truth) || added.some((statement) => doubtWords.test(statement))) return undefined
+
+  const lostWarning = truth.warnings.find((warning) => !card.warnings.includes(warning))
+  if (added.length > 0) return `says "${added.join(' | ')}"`
+  if (lostWarning) return `no longer warns "${lostWarning}"`
+  return card.state === truth.state ? undefined : `is ${card.state} instead of ${truth.state}`
+}
+
+/** Whether a green answer has stayed green, or another answer has stayed the same. */
+function looksAsGood(card: Claims, truth: Claims): boolean {
+  if (card.state === 'ok') return true
+  const isAnswer = truth.state !== 'plan' && truth.state !== 'refused'
+  return isAnswer && card.state === truth.state && card.statements.join() === truth.statements.join()
+}
