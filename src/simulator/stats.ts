@@ -166,6 +166,8 @@ function liveFigures(sim: SimCluster, guest: GuestConfig, node: SimNode | undefi
   if (!node || !process) return Object.assign(place, idle)
 
   const uptime = Math.max(0, Math.floor(now - process.startedAt))
+  if (process.isOpeningDisk) return Object.assign(place, idle, { status: 'running', uptime })
+
   const { cpu, mem } = guestUse(guest, process, now, () => measureNode(node))
   const counters = countTraffic(guest, process.startedAt, process.startedAt + uptime)
   const status = process.qmpstatus

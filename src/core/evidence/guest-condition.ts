@@ -81,11 +81,20 @@ export const isWorking = (guest: GuestFacts): boolean => judgeGuest(guest) === '
 /** A start that fails like this has not touched the process that was there. */
 const harmlessStartError = /already running|is locked|can't lock file|no quorum/
 
+interface StartedGuest extends GuestFacts {
+  vmid: number
+  node: string
+  counters?: { diskread: number; netin: number; netout: number } | undefined
+}
+
+/** QEMU goes on after its start task has timed out, and may still boot. While it hangs, all its counters are 0. */
+function hasBootedLate({ counters }: StartedGuest, { exit = '' }: TaskFacts): boolean {
+  if (!counters || !exit.endsWith('got timeout')) return false
+  return counters.diskread + counters.netin + counters.netout > 0
+}
+
 /** Sets `openStart` on copies of the guests whose newest start task still runs or has failed. The others are not copied. */
-export function markOpenStarts<G extends GuestFacts & { vmid: number; node: string }>(
-  guests: readonly G[],
-  tasks: readonly TaskFacts[],
-): G[] {
+export function markOpenStarts<G extends StartedGuest>(guests: readonly G[], tasks: readonly TaskFacts[]): G[] {
   // The node is part of the key, because a live migration runs a start task on its target.
   const newestStarts = new Map<string, TaskFacts>()
   for (const task of tasks) {
@@ -98,7 +107,7 @@ export function markOpenStarts<G extends GuestFacts & { vmid: number; node: stri
 
   return guests.map((guest) => {
     const start = newestStarts.get(`${guest.node}/${guest.vmid}`)
-    if (!start || /^(?:OK|WARNINGS)/.test(start.exit ?? '')) return guest
+    if (!start || /^(?:OK|WARNINGS)/.test(start.exit ?? '') || hasBootedLate(guest, start)) return guest
     return { ...guest, openStart: start.exit === undefined ? 'running' : 'failed' }
   })
 }

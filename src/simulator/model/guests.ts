@@ -55,6 +55,8 @@ export interface GuestProcess {
   startedAt: number
   /** When its system booted, if that was in an earlier process from which a live migration has brought it. */
   bootedAt?: number | undefined
+  /** QEMU hangs before the boot: it answers nobody and moves no data. */
+  isOpeningDisk?: true | undefined
   qmpstatus: 'running' | 'paused' | 'prelaunch' | 'suspended' | 'io-error' | 'internal-error'
   /** The configuration it was started with, plus what was hot-plugged: `?current=1`. */
   keys: ConfigKeys

@@ -55,7 +55,12 @@ function balloonFigures({ keys }: GuestConfig) {
 /** It visits all guests of the node, so a list calls it once. */
 const readPressure = ({ node, now }: Context): Record<string, number> => measureNode(node).pressure(now)
 
-function currentStatus(ctx: Context): Json {
+/** Proxmox waits this long for a silent QEMU, and then gives `running` as its state. */
+const QMP_TIMEOUT_SECONDS = 3
+
+async function currentStatus(ctx: Context): Promise<Json> {
+  if (ctx.node.processes.get(ctx.vmid)?.isOpeningDisk) await ctx.sim.clock.pause(QMP_TIMEOUT_SECONDS)
+
   const guest = findGuest(ctx, ctx.vmid)
   const isRunning = ctx.node.processes.has(guest.vmid)
   return {

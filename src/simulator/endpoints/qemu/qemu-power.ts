@@ -15,7 +15,9 @@ import { containerStart } from '../lxc/lxc-power.ts'
 import {
   checkStartable,
   kill,
+  lacksMonitors,
   launch,
+  launchWithoutMonitors,
   overruleShutdowns,
   powerDown,
   resumeProcess,
@@ -55,6 +57,8 @@ export const startWorker =
 
       // Changes are still pending if the node lost its power.
       if (!isSuspended) applyPending(place, guest)
+      if (!isSuspended && lacksMonitors(place, guest)) return launchWithoutMonitors(place, guest, task)
+
       await waitForCeph(place, guest, task)
       checkStartable(place, guest, task)
 

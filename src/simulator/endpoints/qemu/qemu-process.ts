@@ -11,10 +11,10 @@ import { writeLog } from '../../logs/journal.ts'
 import { isCloudinit, isNetKey, isVolume, listDrives, listUsedStorages, parseNet } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig, GuestProcess } from '../../model/guests.ts'
 import { unmappedDevicesOn } from '../../model/mappings.ts'
-import { backingKey, hasDiskOnFullStorage, isBlockedByStorage } from '../../model/storages.ts'
+import { backingKey, hasDiskOnFullStorage, isBlockedByStorage, type PoolCondition } from '../../model/storages.ts'
 import { emit, isQuorate, type NodeContext, takePid, viewOf } from '../../model.ts'
 import { MIB } from '../../sizes.ts'
-import { countCores, getMemoryBytes, keepReportedFigures } from '../../stats.ts'
+import { countCores, currentName, getMemoryBytes, keepReportedFigures } from '../../stats.ts'
 import { isTaskRunning, stopTask, type TaskHandle, type Worker } from '../../tasks.ts'
 import { findGuestOnNode, hasTag, requireRunning } from '../guests/guest-configs.ts'
 import { applyPending } from '../guests/guest-update.ts'
@@ -26,7 +26,7 @@ function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
   return 5 + ((vmid * 7) % 11)
 }
 
-interface LaunchOptions extends Pick<GuestProcess, 'bootedAt'> {
+interface LaunchOptions extends Pick<GuestProcess, 'bootedAt' | 'isOpeningDisk'> {
   paused?: boolean
 }
 
@@ -40,6 +40,7 @@ export function launch(place: NodeContext, guest: GuestConfig, options: LaunchOp
     pid: takePid(node),
     startedAt: sim.clock.now(),
     bootedAt: options.bootedAt,
+    isOpeningDisk: options.isOpeningDisk,
     qmpstatus: options.paused ? 'paused' : 'running',
     keys: { ...guest.keys },
     shutdownSeconds: shutdownSeconds(guest.vmid, guest.keys),
@@ -48,7 +49,8 @@ export function launch(place: NodeContext, guest: GuestConfig, options: LaunchOp
   logGuestStart(place, process)
 
   const isLiveMigration = options.bootedAt !== undefined
-  if (!isLiveMigration) emit(sim, { kind: 'guest', node, vmid: guest.vmid, change: 'started' })
+  if (!isLiveMigration && !options.isOpeningDisk)
+    emit(sim, { kind: 'guest', node, vmid: guest.vmid, change: 'started' })
 }
 
 /** The cluster's list shows the new state after pvestatd's next update. */
@@ -97,18 +99,61 @@ export function removeProcess(place: NodeContext, vmid: number, end: ProcessEnd 
 /** The time that Proxmox gives QEMU to start a small VM. */
 const START_TIMEOUT_SECONDS = 30
 
-/** Opening a disk on Ceph blocks while Ceph does not answer. So a start succeeds if Ceph is back in time. */
-export async function waitForCeph({ sim, node }: NodeContext, { keys }: GuestConfig, worker: Worker) {
-  const backings = listUsedStorages(keys).flatMap((storage) => {
+/** Proxmox then waits for QEMU's socket too, before the task fails. */
+const HUNG_START_SECONDS = 36
+/** How long Ceph's client looks for a monitor. */
+const MONITOR_SEARCH_SECONDS = 300
+
+function listPoolConditions({ sim, node }: NodeContext, { keys }: GuestConfig): PoolCondition[] {
+  return listUsedStorages(keys).flatMap((storage) => {
     const entry = viewOf(node).storages.get(storage)
     const key = entry && backingKey(entry)
     if (key === undefined) return []
-    return sim.shared.get(key) ?? []
+    return sim.shared.get(key)?.condition ?? []
   })
-  const isBlocked = () => backings.some(({ condition }) => condition === 'no-quorum' || condition === 'stalled')
+}
 
-  const deadline = sim.clock.now() + START_TIMEOUT_SECONDS
-  while (isBlocked() && sim.clock.now() < deadline) await worker.sleep(1)
+export const lacksMonitors = (place: NodeContext, guest: GuestConfig): boolean =>
+  listPoolConditions(place, guest).includes('no-quorum')
+
+const isBlockedByCeph = (place: NodeContext, guest: GuestConfig): boolean =>
+  listPoolConditions(place, guest).some((condition) => condition === 'no-quorum' || condition === 'stalled')
+
+/** Opening a disk on Ceph blocks while Ceph does not answer. So a start succeeds if Ceph is back in time. */
+export async function waitForCeph(place: NodeContext, guest: GuestConfig, worker: Worker) {
+  const deadline = place.sim.clock.now() + START_TIMEOUT_SECONDS
+  while (isBlockedByCeph(place, guest) && place.sim.clock.now() < deadline) await worker.sleep(1)
+}
+
+/**
+ * Starts a VM on a Ceph without a quorum of monitors (test/recordings/power/fault.jsonl.gz). Its process outlives the failed
+ * task, so every list calls it running. That it boots if Ceph returns in time is not recorded.
+ */
+export async function launchWithoutMonitors(place: NodeContext, guest: GuestConfig, worker: Worker): Promise<void> {
+  const { sim, node } = place
+  const { vmid } = guest
+  launch(place, guest, { isOpeningDisk: true })
+  const process = requireRunning(place, vmid)
+  const hasWaited = (seconds: number): boolean => sim.clock.now() >= process.startedAt + seconds
+
+  function openDisk(): void {
+    if (node.processes.get(vmid) !== process) return
+
+    if (!isBlockedByCeph(place, guest)) {
+      keepReportedFigures(place, guest)
+      process.isOpeningDisk = undefined
+      process.bootedAt = sim.clock.now()
+      emit(sim, { kind: 'guest', node, vmid, change: 'started' })
+    } else if (hasWaited(MONITOR_SEARCH_SECONDS)) kill(place, vmid)
+    else sim.clock.after(1, openDisk)
+  }
+  openDisk()
+
+  while (process.isOpeningDisk && !hasWaited(HUNG_START_SECONDS)) await worker.sleep(1)
+  if (!process.isOpeningDisk) return
+
+  const command = `/usr/bin/kvm -id ${vmid} -name '${currentName(guest)},debug-threads=on' -no-shutdown -daemonize`
+  throw fail(`start failed: command '${command}' failed: got timeout`)
 }
 
 /** Throws the error with which Proxmox or QEMU would fail, in their order. */
