@@ -39,6 +39,14 @@ export function isUnfinished(record: ShutdownRecord | undefined): record is Shut
   return backByHandAtMs === undefined || backByHandAtMs < findLastCommandMs(record)
 }
 
+/**
+ * Whether a cluster that still answers is on its way down. The job of a shutdown lasts until the nodes are silent.
+ * @param liveJobs the jobs of the cluster that have not ended
+ */
+export function isShuttingDown(record: ShutdownRecord | undefined, liveJobs: readonly { id: string }[]): boolean {
+  return isUnfinished(record) && liveJobs.some(({ id }) => id === record.shown.job)
+}
+
 /** Why a cluster does not answer, and the next step. There is no result unless its nodes were shut down on purpose. */
 async function describePlannedOutage(
   power: Power,
