@@ -98,7 +98,7 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
    */
   change(name: keyof E['steps'] & string, change: ChangeEffect, round?: number): Promise<'made' | 'there'>
   /**
-   * Enters a write into the job's journal that `effect` and `change` cannot make, such as lines that a person pastes. Call it
+   * Enters a write into the job's journal that `effect` and `change` cannot make, such as a switch that a person turns. Call it
    * before the write. If the job fails, its card lists the step as perhaps done.
    */
   noteWrite(name: keyof E['steps'] & string, round?: number): Promise<void>
@@ -147,7 +147,7 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
   shows(fields: Field[]): Promise<void>
   /**
    * Says something in the thread of its card; the same name again edits that line. A new line in the state `waiting`
-   * notifies the requester, unless it only reminds them.
+   * notifies the requester, unless it only reminds them. Its `log` is lines to paste, which enter the journal under this name.
    */
   says(name: string, message: Message, options?: { isReminder: boolean }): Promise<void>
   /** The words shared by all, in the language of the job. */

@@ -71,8 +71,8 @@ export default defineWorker({
     }
   },
   async leftovers(context) {
-    const host = context.results.identify
-    if (typeof host !== 'string') return []
+    const host = (context.results.identify as { result: string } | undefined)?.result
+    if (host === undefined) return []
     return clusterJoin.leftovers!({ ...context, payload: { ...context.payload, host } })
   },
 })

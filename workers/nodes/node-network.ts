@@ -9,10 +9,12 @@ import {
 } from '../../src/cluster/nodes/network/network.ts'
 import { readNodeState } from '../../src/cluster/nodes/node-state.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { bestEffort, describeReason, known, observe } from '../../src/core/evidence/observed.ts'
 import { membershipChanges } from '../../src/core/expected.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, inRound } from '../../src/core/worker.ts'
+import { readTaskError } from '../../src/proxmox/tasks/task-error.ts'
 
 const backWithinMs = 180_000
 
@@ -51,6 +53,10 @@ export default defineWorker({
       words: {
         diff: '{node}: difference in /etc/network/interfaces',
         pending: 'Node {node} has a pending network change. To discard it: node revert-network {node}',
+        saved: 'The change of {iface} is saved on {node} and may be active. It stays after a reboot.',
+        undoNew: 'To undo it: `node network {node} {iface} remove:true`',
+        undo: 'To undo it, set the earlier values with `node network`: {was}',
+        unread: 'The network of {node} is unknown: {reason}',
       },
     },
     es: {
@@ -65,6 +71,10 @@ export default defineWorker({
       words: {
         diff: '{node}: diferencia en /etc/network/interfaces',
         pending: 'El nodo {node} tiene un cambio de red pendiente. Para descartarlo: node revert-network {node}',
+        saved: 'El cambio de {iface} está guardado en {node} y puede estar activo. Se mantiene tras un reinicio.',
+        undoNew: 'Para deshacerlo: `node network {node} {iface} remove:true`',
+        undo: 'Para deshacerlo, pon los valores anteriores con `node network`: {was}',
+        unread: 'No se conoce la red de {node}: {reason}',
       },
     },
   },
@@ -104,12 +114,23 @@ export default defineWorker({
       await step('back', waitUntilBack, round)
     }
 
-    return { values: { iface, nodes: nodes.map(({ node }) => node).join(', ') } }
+    return { verified: known(settings), values: { iface, nodes: nodes.map(({ node }) => node).join(', ') } }
   },
-  async leftovers({ payload: { nodes }, proxmox, say }) {
-    const networks = await Promise.all(nodes.map(({ node }) => proxmox.hostNetwork(node)))
-    const pendingNodes = nodes.filter((_, index) => networks[index]!.changes !== undefined)
-    return pendingNodes.map(({ node }) => say('pending', { node }))
+  async leftovers({ payload: { nodes, change }, proxmox, job, results, say }) {
+    const begunNodes = nodes.filter((_, index) => inRound('before', index + 1) in results)
+    const lines = begunNodes.map(async ({ node, was }, index) => {
+      const network = await observe(readInterface(proxmox, { node, settings: change }))
+      if (!network.isKnown) return [say('unread', { node, reason: describeReason(network.reason, job.language) })]
+      if (network.value.hasPendingChanges) return [say('pending', { node })]
+
+      // Proxmox saves the file before it reloads, so the change stays also if the reload fails.
+      const isSaved = inRound('show', index + 1) in results && describeInterface(network.value.current) !== was
+      if (!isSaved) return []
+
+      const values = { node, iface: change.iface, was }
+      return [`${say('saved', values)} ${say(was === noInterface ? 'undoNew' : 'undo', values)}`]
+    })
+    return (await Promise.all(lines)).flat()
   },
 })
 
@@ -118,7 +139,7 @@ function chooseHttpMethod({ remove, plannedFrom }: NodeChange): 'POST' | 'PUT' |
   return plannedFrom === noInterface ? 'POST' : 'PUT'
 }
 
-async function readInterface(proxmox: ProxmoxWriterPort, { node, settings }: NodeChange) {
+async function readInterface(proxmox: ProxmoxWriterPort, { node, settings }: Pick<NodeChange, 'node' | 'settings'>) {
   const { interfaces, changes } = await proxmox.hostNetwork(node)
   return { current: interfaces.find(({ iface }) => iface === settings.iface), hasPendingChanges: changes !== undefined }
 }
@@ -151,11 +172,13 @@ async function checkBackInCluster(
   proxmox: ProxmoxWriterPort,
   { node, upid, votesBefore }: { node: string; upid: string; votesBefore: number },
 ): Promise<true | undefined> {
-  const task = await proxmox.task(upid).catch(() => undefined)
+  const task = await bestEffort(proxmox.task(upid), 'a silent node is not back')
   if (task?.exit === undefined) return undefined
-  if (!/^(?:OK|WARNINGS)/.test(task.exit)) throw new Refused('task-failed', { type: 'srvreload' }, { raw: task.exit })
+  if (!/^(?:OK|WARNINGS)/.test(task.exit)) {
+    throw new Refused('task-failed', { type: 'srvreload' }, { raw: await readTaskError(proxmox, upid, task.exit) })
+  }
 
-  const state = await readNodeState(proxmox, node, { isAlone: true }).catch(() => undefined)
+  const state = await bestEffort(readNodeState(proxmox, node, { isAlone: true }), 'a silent node is not back')
   const isBack = state?.online && state.quorate && state.votes >= votesBefore
   return isBack ? true : undefined
 }

@@ -7,9 +7,11 @@ import { moveConfigLine, pasteTimes, refuseIfPowered } from '../../src/cluster/n
 import { askToPaste } from '../../src/cluster/nodes/paste.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { listRemainingNodes } from '../../src/core/evidence/node-liveness.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { requestEach } from '../../src/core/parallel.ts'
+import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker, type Outcome } from '../../src/core/worker.ts'
 
 const maxButtonCount = 4
@@ -43,6 +45,7 @@ export default defineWorker({
         start: 'Start {name}',
         blocked:
           '{guest} may not start on {target}, which lacks {keys}. Remove that, restore a backup, or move it back: `{line}`',
+        moved: '{guest} now belongs to {target}.',
         left: 'Not moved: {vmids}. To try again: node rescue {node}',
       },
       refusals: {
@@ -64,6 +67,7 @@ export default defineWorker({
         start: 'Iniciar {name}',
         blocked:
           '{guest} quizá no inicie en {target}, que no tiene {keys}. Quita eso, restaura un respaldo, o deshaz el cambio: `{line}`',
+        moved: '{guest} ahora pertenece a {target}.',
         left: 'Sin mover: {vmids}. Para reintentar: node rescue {node}',
       },
       refusals: {
@@ -91,9 +95,7 @@ export default defineWorker({
 
     let moved: typeof guests = []
     const haveAllMoved = async (): Promise<true | undefined> => {
-      const current = await proxmox.resources({ avoid: [node] }).catch(() => undefined)
-      if (!current) return undefined
-
+      const current = await proxmox.resources({ avoid: [node] })
       moved = guests.filter(({ vmid }) => current.guests.some((guest) => guest.vmid === vmid && guest.node === target))
       if (moved.length === guests.length) return true
       if (listRemainingNodes(current.nodes).includes(node)) throw new Refused('node-returned', { node })
@@ -113,7 +115,7 @@ export default defineWorker({
       }))
       const configs = configuredGuests.map(({ config }) => config)
       const facts = await readStartFacts(proxmox, configs, signal)
-      const ignoredSids = (await proxmox.haResources()).filter(({ state }) => state === 'ignored').map(({ sid }) => sid)
+      const ignoredSids = await readIgnoredSids(proxmox)
 
       const card: Required<Pick<Outcome, 'fields' | 'warnings' | 'actions'>> = { fields: [], warnings: [], actions: [] }
       for (const { guest, config } of configuredGuests) {
@@ -130,17 +132,46 @@ export default defineWorker({
         } else if (blockers.length > 0) {
           card.fields.push({ name: title, value: say('template') })
         } else {
-          const isIgnoredByHa = ignoredSids.includes(sidOf(guest))
-          const startLine = `${guest.kind === 'qemu' ? 'vm' : 'ct'} start ${guest.vmid}`
-          const line = isIgnoredByHa ? `ha set ${guest.vmid} state:started` : startLine
-          card.fields.push({ name: title, value: say(isIgnoredByHa ? 'readyForHa' : 'ready', { line }) })
+          const { text, line } = chooseStart(guest, ignoredSids)
+          card.fields.push({ name: title, value: say(text, { line }) })
           if (card.actions.length < maxButtonCount) card.actions.push(commandButton(line, say('start', { name })))
         }
       }
 
       const leftVmids = guests.map(({ vmid }) => vmid).filter((vmid) => !arrived.some((guest) => guest.vmid === vmid))
       if (leftVmids.length > 0) card.warnings.push(say('left', { node, vmids: leftVmids.join(', ') }))
-      return { ...card, values: { node, target, movedCount: arrived.length, count: guests.length } }
+      return {
+        ...card,
+        verified: known(arrived),
+        values: { node, target, movedCount: arrived.length, count: guests.length },
+      }
+    })
+  },
+  async leftovers({ payload: { node, guests }, proxmox, say }) {
+    const listed = (await proxmox.resources({ avoid: [node] })).guests
+    const current = listed.filter((guest) => guests.some(({ vmid }) => vmid === guest.vmid))
+    const moved = current.filter((guest) => guest.node !== node)
+    if (moved.length === 0) return current.length === guests.length ? [{ undone: 'paste' }] : []
+
+    const ignoredSids = await readIgnoredSids(proxmox)
+    return moved.map((guest) => {
+      const place = say('moved', { guest: guestTitle(guest), target: guest.node })
+      if (guest.template) return place
+
+      const { text, line } = chooseStart(guest, ignoredSids)
+      return `${place} ${say(text, { line })}`
     })
   },
 })
+
+async function readIgnoredSids(proxmox: ProxmoxPort): Promise<string[]> {
+  return (await proxmox.haResources()).filter(({ state }) => state === 'ignored').map(({ sid }) => sid)
+}
+
+function chooseStart(
+  guest: { vmid: number; kind: 'qemu' | 'lxc' },
+  ignoredSids: readonly string[],
+): { text: 'ready' | 'readyForHa'; line: string } {
+  if (ignoredSids.includes(sidOf(guest))) return { text: 'readyForHa', line: `ha set ${guest.vmid} state:started` }
+  return { text: 'ready', line: `${guest.kind === 'qemu' ? 'vm' : 'ct'} start ${guest.vmid}` }
+}

@@ -1,11 +1,13 @@
 // An effect is one request by which a job changes Proxmox. Its intent is the stored note that it is about to be sent.
 import type { AuditEntry } from '../../core/audit.ts'
 import { LostJob, Unavailable } from '../../core/errors.ts'
-import { noNode } from '../../core/orders/order.ts'
-import type { ProxmoxWriterPort } from '../../core/ports.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { ChangeEffect, TaskEffect } from '../../core/worker.ts'
+import { PveError } from '../../proxmox/errors.ts'
 import { withSendCheck } from '../../proxmox/http/send-check.ts'
 import { takeover } from '../store/queues.ts'
+import { findOwnTask, hostSlackSeconds } from './find-own-task.ts'
+import { mayHaveChanged } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
 import type { Intent } from './runs.ts'
 import { waitFor } from './wait-for.ts'
@@ -18,12 +20,13 @@ const checkEveryMs = 500
 const requestLivesMs = 30_000
 /** How long a change without a task may take to show: Proxmox waits this long for its own locks. */
 const showsWithinMs = 10_000
-/** How far the clocks of two nodes may seem to differ because they are read one after the other. */
-const clockSlackSeconds = 2
-/** How far the clocks of two hosts of Quorum may differ. Nothing keeps them in step. */
-const hostSlackSeconds = 30
 /** With a smaller share of its lock's time left, another process may take the job before Proxmox has the request. */
 const leastOwnedShare = 0.3
+
+interface Options extends RunOptions {
+  signal: AbortSignal
+  labelOf(step: string): string
+}
 
 /** Thrown instead of sending anything for a job that has ended before. */
 export class AlreadyEnded extends Error {
@@ -42,9 +45,9 @@ export class AlreadyEnded extends Error {
  * audit trail first, and after a crash or a lost answer the cluster is searched for it. It is never sent again blindly.
  */
 export class Effects {
-  readonly #options: RunOptions & { signal: AbortSignal }
+  readonly #options: Options
 
-  constructor(options: RunOptions & { signal: AbortSignal }) {
+  constructor(options: Options) {
     this.#options = options
   }
 
@@ -61,7 +64,7 @@ export class Effects {
 
     const earlierIntent = stored.read<Intent>(`intent:${field}`)
     let earlierUpid = await this.#findEarlierTask(effect, earlierIntent)
-    earlierUpid ??= await this.findAfterLoss(() => this.#findTask(effect))
+    earlierUpid ??= await this.findAfterLoss(() => findOwnTask(effect, this.#options))
     if (earlierUpid === undefined && earlierIntent?.state === 'unanswered') throw this.#outcomeUnknown()
 
     const upid = earlierUpid ?? (await this.#startTask(field, effect))
@@ -88,14 +91,17 @@ export class Effects {
     if (await this.findAfterLoss(() => findChange(effect), effect.showsWithinMs)) return 'there'
     if (earlierIntent?.state === 'unanswered') throw this.#outcomeUnknown()
 
-    const intent: Intent = { sentAt: ports.now(), state: 'sent' }
+    const intent = this.#newIntent(field, effect.id)
+    let requestCount = 0
     try {
       await this.#send({
         request: () => effect.send(),
         entry: { effect: { step: field, node: record.node, types: [effect.call], id: effect.id } },
         prepare: () => this.#storeIntent(field, intent),
+        onRequest: () => requestCount++,
       })
     } catch (error) {
+      intent.mayBePartlyDone ||= hasUnrefusedRequest(requestCount, error) || (await mayShowDespite(error, effect))
       await this.#throwUnlessAnswerWasLost(field, intent, error)
 
       const hasShown = await this.#waitForChange(effect)
@@ -105,9 +111,13 @@ export class Effects {
   }
 
   /** See `RunContext.noteWrite`. It has a field of its own, since an intent would hold back a change of the same name. */
-  async note(field: string): Promise<void> {
+  async note(field: string, label = this.#options.labelOf(field)): Promise<void> {
     const { ports, record, token } = this.#options
-    await ports.runs.write(record.id, token, `noted:${field}`, { sentAt: ports.now(), state: 'sent' } satisfies Intent)
+    await ports.runs.write(record.id, token, `noted:${field}`, {
+      sentAt: ports.now(),
+      state: 'sent',
+      label,
+    } satisfies Intent)
   }
 
   /** Asks Proxmox to stop a task of this job. That is allowed also after the job was cancelled. */
@@ -141,14 +151,17 @@ export class Effects {
   }
 
   async #startTask(field: string, effect: TaskEffect): Promise<string> {
-    const intent: Intent = { sentAt: this.#options.ports.now(), state: 'sent' }
+    const intent = this.#newIntent(field, effect.id || effect.node)
+    let requestCount = 0
     try {
       return await this.#send({
         request: () => effect.send(),
         entry: { effect: describeTask(field, effect) },
         prepare: () => this.#storeIntent(field, intent),
+        onRequest: () => requestCount++,
       })
     } catch (error) {
+      intent.mayBePartlyDone ||= hasUnrefusedRequest(requestCount, error)
       await this.#throwUnlessAnswerWasLost(field, intent, error)
 
       const upid = await this.#waitForUnansweredTask(effect)
@@ -163,7 +176,7 @@ export class Effects {
    * @throws LostJob when another process owns the job by now
    * @throws Cancelled, AlreadyEnded
    */
-  async #send<T>({ request, entry, prepare }: Sending<T>): Promise<T> {
+  async #send<T>({ request, entry, prepare, onRequest }: Sending<T>): Promise<T> {
     const { endedInAudit, ports, record, signal } = this.#options
     const isStop = entry.effect?.step === 'stop'
     if (!isStop) {
@@ -184,6 +197,7 @@ export class Effects {
       const checkOwner = () => {
         if (performance.now() >= ownedUntilMs)
           throw new LostJob(`job ${record.id} was lost before the request was sent`)
+        onRequest?.()
       }
       hasBegunSending = true
       return await withSendCheck(checkOwner, request)
@@ -203,6 +217,13 @@ export class Effects {
     if (!isAnswerLost) throw explain(error) ?? error
   }
 
+  /** It replaces the intent of an earlier attempt, and so carries on what that may have changed. */
+  #newIntent(field: string, subject: string | undefined): Intent {
+    const { ports, stored, labelOf } = this.#options
+    const mayBePartlyDone = mayHaveChanged(stored.read<Intent>(`intent:${field}`))
+    return { sentAt: ports.now(), state: 'sent', label: labelOf(field), subject, mayBePartlyDone }
+  }
+
   /** @returns for how many milliseconds this process still owns the job */
   #storeIntent(field: string, intent: Intent): Promise<number> {
     const { ports, record, token } = this.#options
@@ -219,10 +240,10 @@ export class Effects {
   /** With an intent, the search lasts for as long as Proxmox may still be working on that request. */
   async #findEarlierTask(effect: TaskEffect, intent: Intent | undefined): Promise<string | undefined> {
     const { hasBegun, ports, record } = this.#options
-    if (intent) return this.#waitFor(() => this.#findTask(effect), remainingRequestMs(intent, ports.now()))
+    if (intent) return this.#waitFor(() => findOwnTask(effect, this.#options), remainingRequestMs(intent, ports.now()))
 
     const mayHaveActed = hasBegun || Boolean(record.run)
-    return mayHaveActed ? this.#findTask(effect) : undefined
+    return mayHaveActed ? findOwnTask(effect, this.#options) : undefined
   }
 
   /**
@@ -233,7 +254,7 @@ export class Effects {
     const { signal } = this.#options
     const findTask = async () => {
       if (signal.reason instanceof LostJob) throw signal.reason
-      return this.#findTask(effect).catch(() => undefined)
+      return bestEffort(findOwnTask(effect, this.#options), 'without a task the outcome is reported as unknown')
     }
 
     const neverAborted = new AbortController().signal
@@ -243,54 +264,6 @@ export class Effects {
   #waitFor<T>(find: () => Promise<T | undefined>, withinMs: number, signal = this.#options.signal) {
     const { now, tempo = 1 } = this.#options.ports
     return waitFor(find, { everyMs: checkEveryMs / tempo, withinMs }, { signal, now })
-  }
-
-  /**
-   * Searches the cluster for a task that an earlier run of this job has caused. The search begins at the time of the
-   * order, which is part of the signed order, so that it also works when Redis has lost the intent.
-   */
-  async #findTask(effect: TaskEffect): Promise<string | undefined> {
-    const { ports, record, proxmox } = this.#options
-    const { by: client = proxmox() } = effect
-
-    const sinceSeconds = await this.#readOrderTime(effect.node, client)
-    const tasks = await listTasks(client, effect, sinceSeconds)
-    if (tasks.length === 0) return undefined
-
-    // These belong to other steps, or to earlier rounds of this step.
-    const knownUpids = await ports.runs.upids(record.id)
-    const { user, tokenid } = client.identity
-
-    for (const task of tasks) {
-      const isOurToken = task.user === user && (tokenid === undefined || task.tokenid === tokenid)
-      const isSameKind = effect.types.includes(task.type) && (effect.id === undefined || task.id === effect.id)
-      if (!isOurToken || !isSameKind || knownUpids.includes(task.upid)) continue
-
-      const candidate = { upid: task.upid, id: task.id, running: task.endtime === undefined }
-      if (effect.isOurs && !(await effect.isOurs(candidate))) continue
-
-      const isClaimed = await ports.runs.claimTask(record.cluster, task.upid, record.id)
-      if (isClaimed) return task.upid
-    }
-    return undefined
-  }
-
-  /** When the job was ordered, in seconds on the clock of this node. */
-  async #readOrderTime(node: string, client: Pick<ProxmoxWriterPort, 'nodeTime'>): Promise<number> {
-    const { ports, proxmox, record } = this.#options
-    // The order was dated by the clock of `record.node`.
-    if (node === record.node) return record.since
-
-    const readDatingNodeTime = async () => (record.node === noNode ? undefined : proxmox().nodeTime(record.node))
-    const [datingNodeTime, nodeTime] = await Promise.all([
-      readDatingNodeTime().catch(() => undefined),
-      client.nodeTime(node),
-    ])
-    if (datingNodeTime !== undefined) return record.since + nodeTime - datingNodeTime - clockSlackSeconds
-
-    // That node is offline, or there is none, so the age of the order is taken from the clock of this host.
-    const ageSeconds = (ports.now() - record.askedAt) / 1000
-    return nodeTime - ageSeconds - hostSlackSeconds
   }
 
   #outcomeUnknown(cause?: unknown): Unavailable {
@@ -304,22 +277,27 @@ interface Sending<T> {
   entry: Partial<AuditEntry>
   /** Runs right before the request, and resolves with the milliseconds for which this process still owns the job. */
   prepare(): Promise<number>
+  /** Is called for each write that leaves for Proxmox. */
+  onRequest?(): void
 }
 
-async function listTasks(client: Pick<ProxmoxWriterPort, 'tasks'>, effect: TaskEffect, sinceSeconds: number) {
-  // Proxmox filters by VMID only. The caller compares other ids, such as the name of a file.
-  const isVmid = /^\d+$/.test(effect.id ?? '')
+/** An effect can fail after Proxmox has accepted a request of it, as when apt fails in a terminal that was opened. */
+function hasUnrefusedRequest(requestCount: number, error: unknown): boolean {
+  const refusedCount = error instanceof PveError ? 1 : 0
+  return requestCount > refusedCount
+}
 
-  const lists = effect.types.map((type) => {
-    const filter = { source: 'all', since: Math.floor(sinceSeconds), typefilter: type, limit: 500 } as const
-    return client.tasks(effect.node, isVmid ? { ...filter, vmid: Number(effect.id) } : filter)
-  })
-  return (await Promise.all(lists)).flat()
+/** Proxmox answers 500 wherever its code dies, which can be after it has saved the change. */
+async function mayShowDespite(error: unknown, effect: ChangeEffect): Promise<boolean> {
+  const hasDied = error instanceof PveError && error.method !== 'GET' && error.status === 500
+  if (!hasDied) return false
+
+  return (await bestEffort(effect.isDone(), 'an unread change counts as perhaps made')) ?? true
 }
 
 /** A read that fails counts as a change that does not show yet. */
 async function findChange(effect: ChangeEffect): Promise<'shown' | undefined> {
-  const isDone = await effect.isDone().catch(() => false)
+  const isDone = await bestEffort(effect.isDone(), 'the intent stays in the journal as perhaps done')
   return isDone ? 'shown' : undefined
 }
 

@@ -53,7 +53,7 @@ export function buildJobCard(state: ShownState, about: About): Card {
     }
     case 'ok':
     case 'warning': {
-      if (state.answer) return jobCard(record, CardStage.final, { state: 'ok', ...state.answer })
+      if ('answer' in state) return jobCard(record, CardStage.final, state.answer)
 
       const { values, fields, warnings = [], table, actions: nextActions = [] } = state.outcome
       const { done } = about.catalogue.worker(record.worker)!.text[record.language] as WorkerWords

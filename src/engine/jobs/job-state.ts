@@ -1,5 +1,6 @@
 import type { Answer } from '../../core/command.ts'
 import { type Refused, Unavailable } from '../../core/errors.ts'
+import type { Message } from '../../core/message.ts'
 import type { Outcome } from '../../core/worker.ts'
 
 /** The first run and four retries. */
@@ -27,7 +28,8 @@ export type JobState =
   | { name: 'running' }
   | { name: 'plan-changed' }
   | { name: 'retrying'; error: Unavailable; attempt: number }
-  | { name: 'ok' | 'warning'; outcome: Outcome; answer?: Answer }
+  | { name: 'ok' | 'warning'; outcome: Outcome }
+  | { name: 'ok' | 'warning'; answer: Message }
   | { name: 'failed'; error: Refused | Unavailable }
   | { name: 'cancelled' }
   | { name: 'ended-before'; as: 'ok' | 'warning' | 'failed' | 'cancelled' }
@@ -50,10 +52,16 @@ export function transition(attempt: number, event: JobEvent): JobState {
       return { name: 'running' }
     case 'plan-changed':
       return { name: 'plan-changed' }
-    case 'answered':
-      return { name: 'ok', outcome: {}, answer: event.answer }
-    case 'finished':
-      return { name: event.outcome.warnings?.length ? 'warning' : 'ok', outcome: event.outcome }
+    case 'answered': {
+      // The card has the colour that the answer has when the command is typed.
+      const answer: Message = { state: 'info', ...event.answer }
+      const isHarmless = answer.state === 'ok' || answer.state === 'info'
+      return { name: isHarmless ? 'ok' : 'warning', answer }
+    }
+    case 'finished': {
+      const { verified, warnings = [] } = event.outcome
+      return { name: verified?.isKnown !== false && warnings.length === 0 ? 'ok' : 'warning', outcome: event.outcome }
+    }
     case 'error':
       return event.error instanceof Unavailable && attempt < attemptsAllowed
         ? { name: 'retrying', error: event.error, attempt: attempt + 1 }

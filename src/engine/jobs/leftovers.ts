@@ -1,39 +1,141 @@
-/** Leftovers are what exists on the cluster because of a job that has failed or was cancelled. Its card names them. */
+/**
+ * Says what a job that has failed or was cancelled has left on the cluster. The job's journal decides. Its worker only adds
+ * detail, or proves a write undone:
+ *
+ *     Node pve2 has a pending network change.          (from the worker)
+ *     Steps done: Prepare the change (vmbr1)           (from the journal)
+ *     Perhaps done, result unknown: Apply it (pve2)
+ */
+import { observe, quote } from '../../core/evidence/observed.ts'
 import { fill } from '../../core/language.ts'
-import type { RunContext, WorkerWords } from '../../core/worker.ts'
+import { jobIdOf } from '../../core/orders/order.ts'
+import type { Words } from '../../core/ports.ts'
+import { inRound, type Leftover, type RunContext, type WorkerWords } from '../../core/worker.ts'
+import { listWrites, type Write } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
+import { hasSucceeded } from './run-tasks.ts'
+import type { JobRecord } from './runs.ts'
 
-/** Asks the job's worker what is left. If that cannot be found out, the text says why. */
-export async function describeLeftovers(
-  options: RunOptions,
-  { job, say }: Pick<RunContext<unknown, WorkerWords>, 'job' | 'say'>,
-): Promise<string> {
-  const { record, worker, ports, proxmox } = options
+interface EndedRun extends RunOptions, Pick<RunContext<unknown, WorkerWords>, 'job' | 'say'> {
+  /** The ends of the tasks that this run has followed. */
+  exitsByUpid: ReadonlyMap<string, string>
+  labelOf(step: string): string
+}
+
+/** A job on many guests must not ask a failing cluster about each of them. Further tasks stay unknown. */
+const maxTaskReads = 10
+const taskReadTimeoutMs = 3000
+const maxListedSubjects = 8
+
+export async function describeLeftovers(run: EndedRun): Promise<string> {
+  const { record, ports } = run
   const words = ports.words[record.language]
 
   try {
-    if (!worker.leftovers && (await hasChangedCluster(options))) {
-      return describeUnknownLeftovers(words.say.partlyDone, options)
-    }
+    // A retry takes over the card of the failed job, so it answers for that job's writes too.
+    const jobs = await Promise.all([...listEarlierJobs(record), record.id].map((id) => findLeftovers(id, run)))
+    const writes = jobs.flatMap((job) => job.writes)
+    const { details, isJournalComplete } = jobs.at(-1)!
 
-    const results = await ports.runs.results(record.id)
-    const context = { payload: record.payload, job, say, proxmox: proxmox(), results, words }
-    const lines = await worker.leftovers?.(context)
-    return lines?.filter((line) => typeof line === 'string').join('\n') || words.say.nothingLeft
+    const lines = [...details, ...describeWrites(writes, run, words)]
+    if (!isJournalComplete) lines.push(describeUnknownLeftovers(words.say.journalLost, run))
+    return lines.join('\n') || words.say.nothingLeft
   } catch (error) {
-    return describeUnknownLeftovers(error, options)
+    return describeUnknownLeftovers(error, run)
   }
 }
 
 export function describeUnknownLeftovers(cause: unknown, { record, ports }: RunOptions): string {
-  const reason = cause instanceof Error ? cause.message : String(cause)
+  const reason = quote(cause instanceof Error ? cause.message : String(cause))
   return fill(ports.words[record.language].say.leftUnknown, { reason })
 }
 
-/** Whether Proxmox has started a task or accepted a change for this job, in this run or an earlier one. */
-export async function hasChangedCluster({ record, ports }: RunOptions): Promise<boolean> {
-  const [upids, results] = await Promise.all([ports.runs.upids(record.id), ports.runs.results(record.id)])
+const listEarlierJobs = ({ card, run = 0 }: JobRecord): string[] =>
+  Array.from({ length: run }, (_, earlierRun) => jobIdOf({ card, run: earlierRun }))
 
-  const steps = Object.values(results) as ({ result?: unknown } | undefined)[]
-  return upids.length > 0 || steps.some((step) => step?.result === 'made')
+async function findLeftovers(
+  id: string,
+  run: EndedRun,
+): Promise<{ details: string[]; writes: Write[]; isJournalComplete: boolean }> {
+  const stored = await run.ports.runs.open(id)
+  const isCurrent = id === run.record.id
+  const record = isCurrent ? run.record : stored.record
+
+  // Tasks are read first: what the worker then sees can no longer be changed by one that has ended.
+  const writes = await withTaskEnds(listWrites(stored), run)
+  const isWorthAsking = record?.worker === run.record.worker && (isCurrent || writes.length > 0)
+  const found = isWorthAsking ? await askWorker(record, run) : []
+
+  // A scheduled job has written nothing before its time.
+  const mayHaveLostWrites = stored.lossAt !== undefined && stored.lossAt >= (record?.dueAtMs ?? 0)
+  return {
+    details: found.filter((entry) => typeof entry === 'string'),
+    writes: writes.filter((write) => !found.some((entry) => provesUndone(entry, write))),
+    isJournalComplete: stored.record !== undefined && !mayHaveLostWrites,
+  }
+}
+
+async function withTaskEnds(writes: Write[], { exitsByUpid, proxmox }: EndedRun): Promise<Write[]> {
+  const exits = new Map<string | undefined, string | undefined>(exitsByUpid)
+  const unfollowed = writes.flatMap(({ upid }) => upid ?? []).filter((upid) => !exits.has(upid))
+
+  const readExit = async (upid: string): Promise<void> => {
+    const task = await observe(proxmox().task(upid, { timeoutMs: taskReadTimeoutMs }))
+    if (task.isKnown) exits.set(upid, task.value.exit)
+  }
+  await Promise.all(unfollowed.slice(-maxTaskReads).map(readExit))
+
+  return writes.map((write) => {
+    const exit = exits.get(write.upid)
+    if (exit === undefined) return write
+    return { ...write, state: hasSucceeded(exit) ? 'done' : 'failed' }
+  })
+}
+
+async function askWorker({ id, payload, language }: JobRecord, run: EndedRun): Promise<Leftover[]> {
+  const { worker, ports, proxmox, job, say } = run
+  try {
+    const results = await ports.runs.results(id)
+    const context = { payload, job: { ...job, id }, say, proxmox: proxmox(), results, words: ports.words[language] }
+    return (await worker.leftovers?.(context)) ?? []
+  } catch (error) {
+    return [describeUnknownLeftovers(error, run)]
+  }
+}
+
+function provesUndone(entry: Leftover, { step, state }: Write): boolean {
+  // No reading proves anything about a write that may still take effect.
+  if (typeof entry === 'string' || state === 'open') return false
+
+  if (entry.round === undefined) return step.split('#')[0] === entry.undone
+  return step === inRound(entry.undone, entry.round)
+}
+
+function describeWrites(writes: readonly Write[], run: EndedRun, { say }: Words): string[] {
+  const describe = (text: string, ...states: Write['state'][]): string[] => {
+    const matching = writes.filter(({ state }) => states.includes(state))
+    return matching.length === 0 ? [] : [fill(text, { steps: listSteps(matching, run) })]
+  }
+  return [
+    ...describe(say.writesDone, 'done'),
+    ...describe(say.writesFailed, 'failed'),
+    ...describe(say.writesUnknown, 'open', 'noted'),
+  ]
+}
+
+/** Names each step once: `Shut down the guests (100, 101); Set the flag (noout)`. */
+function listSteps(writes: readonly Write[], { labelOf }: EndedRun): string {
+  const subjectsByLabel = new Map<string, Set<string>>()
+  for (const { step, label = labelOf(step), subject } of writes) {
+    const subjects = subjectsByLabel.get(label) ?? new Set()
+    if (subject) subjects.add(subject)
+    subjectsByLabel.set(label, subjects)
+  }
+
+  const steps = [...subjectsByLabel].map(([label, subjects]) => {
+    const listed = [...subjects].slice(0, maxListedSubjects)
+    if (subjects.size > listed.length) listed.push(`+${subjects.size - listed.length}`)
+    return listed.length === 0 ? label : `${label} (${listed.join(', ')})`
+  })
+  return steps.join('; ')
 }

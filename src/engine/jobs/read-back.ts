@@ -1,14 +1,19 @@
-import { describeReason } from '../../core/evidence/observed.ts'
+/** A job ends by reading its result back from the cluster. This decides what becomes of the job when that read fails. */
+import { Unavailable } from '../../core/errors.ts'
+import { describeReason, unobservedAfter } from '../../core/evidence/observed.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
 import type { Outcome, WorkerWords } from '../../core/worker.ts'
 import { PveError, TruncatedReply, Unreachable } from '../../proxmox/errors.ts'
+import { attemptsAllowed } from './job-state.ts'
+import { listWrites } from './journal.ts'
+import type { RunOptions } from './run-options.ts'
 
 /** Proxmox answers 500 also for lasting faults, so a job that has met one is not tried as often as after an outage. */
-export const attemptsAfterServerError = 3
+const attemptsAfterServerError = 3
 
 /** Whether Proxmox has failed to say what the cluster looks like. That something does not exist is an answer, not a failure. */
-export function isFailedRead(error: unknown): error is Error {
+function isFailedRead(error: unknown): error is Error {
   if (error instanceof Unreachable || error instanceof TruncatedReply) return true
   if (!(error instanceof PveError) || error.method !== 'GET') return false
 
@@ -16,7 +21,7 @@ export function isFailedRead(error: unknown): error is Error {
 }
 
 /** Whether this is the last step of a worker, and only reads the result of its changes back. */
-export function isFinalCheck(step: string | undefined, { steps }: WorkerWords): boolean {
+function isFinalCheck(step: string | undefined, { steps }: WorkerWords): boolean {
   return (step === 'check' || step === 'reach') && Object.keys(steps).at(-1) === step
 }
 
@@ -32,4 +37,26 @@ export function markUnverified(outcome: Outcome, job: { title: string; language:
     title: unverifiedTitle ?? fill(say.unconfirmedTitle, { title: job.title }),
     warnings: [...new Set([...warnings, warning])],
   }
+}
+
+/**
+ * A change that Proxmox has accepted has not failed because a later read has. The job goes on in a new attempt. If the final
+ * check still cannot read the result, the outcome is unverified.
+ */
+export async function recoverFromFailedRead(
+  error: unknown,
+  { attempt, step }: { attempt: number; step: string | undefined },
+  { ports, record, worker }: RunOptions,
+): Promise<Outcome> {
+  if (!isFailedRead(error)) throw error
+  if (listWrites(await ports.runs.open(record.id)).length === 0) throw error
+
+  const isOutage = ports.explain(error) instanceof Unavailable
+  if (isOutage && attempt < attemptsAllowed) throw error
+  if (!isOutage && attempt < attemptsAfterServerError) {
+    throw new Unavailable('read-failed', { service: `Proxmox ${record.cluster}`, cause: error })
+  }
+  if (!isFinalCheck(step, worker.text[record.language] as WorkerWords)) throw error
+
+  return { verified: unobservedAfter(error) }
 }

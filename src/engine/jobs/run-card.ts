@@ -1,6 +1,7 @@
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import type { Field, Message, Progress } from '../../core/message.ts'
 import type { WorkerWords } from '../../core/worker.ts'
+import { parseStep } from './journal.ts'
 import type { RunPorts } from './run-options.ts'
 import { type JobRecord, jobCard, type View } from './runs.ts'
 
@@ -9,6 +10,8 @@ const updateEveryMs = 400
 
 /** The card of a running job: its current step and percent, the fields that the run adds, the last lines of its task. */
 export class RunCard {
+  /** The texts of the parts that have begun, by their numbers. */
+  readonly wordsByPart = new Map<number, WorkerWords>()
   readonly #record: JobRecord
   readonly #words: WorkerWords
   readonly #ports: RunPorts
@@ -52,6 +55,12 @@ export class RunCard {
   set note(note: string | undefined) {
     this.#note = note
     this.#update()
+  }
+
+  /** The label of a stored step, such as `2/apply#3`. */
+  labelOf = (step: string): string => {
+    const { part, name } = parseStep(step)
+    return (this.wordsByPart.get(part) ?? this.#words).steps[name] ?? name
   }
 
   /** Shows how many parallel parts have ended. Until all have, their own steps and tasks are not shown. */

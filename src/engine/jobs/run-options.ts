@@ -31,6 +31,8 @@ export interface RunPorts {
   secrets?: Secrets
   /** What subjects offer to their workers. */
   services: RunServices
+  /** Replaces `root` and `services` by those with the hosts, power devices and probes of a job's cluster. */
+  forCluster?(cluster: string): Pick<RunPorts, 'root' | 'services'>
   words: { en: Words; es: Words }
   nameOf(identity: Identity): string
   /** True for the error of a call that was sent and whose answer was lost. */

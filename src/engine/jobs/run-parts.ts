@@ -89,9 +89,11 @@ const concernsOnePart = (error: Refused | Unavailable): boolean =>
   error instanceof Refused || ['node-unreachable', 'outcome-unknown'].includes(error.code)
 
 /** The steps of part 2 are stored under names that begin with `2/`. */
-function contextOfPart({ record, contextFor }: Parent, n: number, request: JobRequest): Context {
+function contextOfPart({ record, card, contextFor }: Parent, n: number, request: JobRequest): Context {
   const context = contextFor(request)
-  const { words } = request.worker.text[record.language] as WorkerWords
+  const texts = request.worker.text[record.language] as WorkerWords
+  card.wordsByPart.set(n, texts)
+
   const inPart = (name: string) => `${n}/${name}`
   return {
     ...context,
@@ -104,7 +106,7 @@ function contextOfPart({ record, contextFor }: Parent, n: number, request: JobRe
     follow: (name, upid) => context.follow(inPart(name), upid),
     shows: (fields) => context.shows(numbered(n, fields)),
     says: (name, message, options) => context.says(inPart(name), message, options),
-    say: (key, values) => fill(words?.[key] ?? `{${key}}`, values),
+    say: (key, values) => fill(texts.words?.[key] ?? `{${key}}`, values),
   }
 }
 

@@ -16,8 +16,11 @@ interface Options extends RunOptions {
 /** How long a stopped task may take to end. */
 const stopTimeoutMs = 60_000
 
+export const hasSucceeded = (exit: string): boolean => exit === 'OK' || exit.startsWith('WARNINGS')
+
 /** The Proxmox tasks of one run: follows them on the card, keeps their warnings, and stops them. */
 export class RunTasks {
+  readonly exitsByUpid = new Map<string, string>()
   readonly #options: Options
   /** These are not stored, because after a crash the tasks are followed again. */
   readonly #warningsByUpid = new Map<string, { step: string; warnings: string[] }>()
@@ -38,8 +41,8 @@ export class RunTasks {
     const { exit, logTail, starttime, endtime } = end
     if (exit === undefined) throw new Refused('task-vanished', { upid })
 
-    const hasSucceeded = exit === 'OK' || exit.startsWith('WARNINGS')
-    if (!hasSucceeded) throw await this.#explainFailure(upid, exit)
+    this.exitsByUpid.set(upid, exit)
+    if (!hasSucceeded(exit)) throw await this.#explainFailure(upid, exit)
 
     const warnings = await readTaskWarnings(proxmox(), { ...end, exit })
     this.#warningsByUpid.set(upid, { step, warnings })

@@ -1,6 +1,6 @@
 import type { AuditEntry } from '../../core/audit.ts'
-import { Cancelled, type LostJob, Refused, Unavailable } from '../../core/errors.ts'
-import { type Unobserved, unobservedAfter } from '../../core/evidence/observed.ts'
+import { Cancelled, type LostJob, Refused } from '../../core/errors.ts'
+import type { Unobserved } from '../../core/evidence/observed.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
 import { dateButtons, requireSameGuests } from '../../core/guests/guest-identity.ts'
 import { guestsOfJob } from '../../core/guests/order-guests.ts'
@@ -24,9 +24,8 @@ import {
 } from '../../core/worker.ts'
 import { askForSecret } from './ask-secret.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
-import { attemptsAllowed } from './job-state.ts'
-import { describeLeftovers, describeUnknownLeftovers, hasChangedCluster } from './leftovers.ts'
-import { attemptsAfterServerError, isFailedRead, isFinalCheck, markUnverified } from './read-back.ts'
+import { describeLeftovers, describeUnknownLeftovers } from './leftovers.ts'
+import { markUnverified, recoverFromFailedRead } from './read-back.ts'
 import { RunCard } from './run-card.ts'
 import type { RunOptions } from './run-options.ts'
 import { runParallelParts, runPart } from './run-parts.ts'
@@ -63,7 +62,7 @@ export class Run {
     this.record = record
     this.#words = worker.text[record.language] as WorkerWords
     this.card = new RunCard(record, this.#words, ports)
-    this.#effects = new Effects({ ...options, signal: this.signal })
+    this.#effects = new Effects({ ...options, signal: this.signal, labelOf: this.card.labelOf })
     this.#tasks = new RunTasks({ ...options, card: this.card, effects: this.#effects, signal: this.signal })
   }
 
@@ -150,34 +149,15 @@ export class Run {
 
   /** Runs the worker's own code. @param attempt counts from 1 */
   async work(attempt: number): Promise<Outcome> {
-    const outcome = await this.#options.worker
-      .run(this.#context(attempt, this.#request))
-      .catch((error: unknown) => this.#recoverFromFailedRead(error, attempt))
+    const outcome = await this.#options.worker.run(this.#context(attempt, this.#request)).catch((error: unknown) => {
+      if (this.signal.aborted) throw error
+      return recoverFromFailedRead(error, { attempt, step: this.#currentStep }, this.#options)
+    })
 
     const warnings = [...new Set([...(outcome.warnings ?? []), ...this.#tasks.takeWarnings('')])]
     const whole = { ...outcome, warnings }
     if (this.#unverifiedParts[0]) whole.verified = this.#unverifiedParts[0]
     return markUnverified(whole, this.record, this.#options.ports.words[this.record.language])
-  }
-
-  /**
-   * A change that Proxmox has accepted has not failed because a later read has. The job goes on in a new attempt. If the final
-   * check still cannot read the result, the job ends with a warning that says so.
-   */
-  async #recoverFromFailedRead(error: unknown, attempt: number): Promise<Outcome> {
-    if (!isFailedRead(error) || this.signal.aborted) throw error
-    if (!(await hasChangedCluster(this.#options))) throw error
-
-    const { ports } = this.#options
-    const { cluster } = this.record
-    const isOutage = ports.explain(error) instanceof Unavailable
-    if (isOutage && attempt < attemptsAllowed) throw error
-    if (!isOutage && attempt < attemptsAfterServerError) {
-      throw new Unavailable('read-failed', { service: `Proxmox ${cluster}`, cause: error })
-    }
-    if (!isFinalCheck(this.#currentStep, this.#words)) throw error
-
-    return { verified: unobservedAfter(error) }
   }
 
   /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
@@ -234,7 +214,8 @@ export class Run {
 
   /** Says what exists on the cluster because of this job. */
   leftovers(): Promise<string> {
-    return describeLeftovers(this.#options, { job: this.#job(0), say: this.#say })
+    const seen = { exitsByUpid: this.#tasks.exitsByUpid, labelOf: this.card.labelOf }
+    return describeLeftovers({ ...this.#options, ...seen, job: this.#job(0), say: this.#say })
   }
 
   get #request(): JobRequest {
@@ -253,6 +234,7 @@ export class Run {
   #context(attempt: number, request: JobRequest): RunContext<unknown, WorkerWords> {
     const { record, signal } = this
     const { ports, proxmox } = this.#options
+    const clusterPorts = { ...ports, ...ports.forCluster?.(record.cluster) }
     const parent = {
       record,
       request,
@@ -267,7 +249,7 @@ export class Run {
       payload: request.payload,
       job: this.#job(attempt),
       proxmox: proxmox(),
-      root: grantRoot(request, this.#options),
+      root: grantRoot(request, { ...this.#options, ports: clusterPorts }),
       access: grantAccess(request, this.#options),
       step: (name, work, round) => this.#step(name, work, round),
       effect: (name, effect, round) => this.#effect(name, effect, round),
@@ -287,9 +269,13 @@ export class Run {
       part: (place, job) => runPart(parent, place, job),
       parallelParts: (name, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
       shows: async (fields) => this.card.addFields(fields),
-      says: (name, message, options) => this.card.postInThread(name, message, options),
+      says: async (name, message, options) => {
+        const asksToPaste = message.state === 'waiting' && message.log !== undefined
+        if (asksToPaste) await this.#effects.note(name, ports.words[record.language].say.pasteStep)
+        await this.card.postInThread(name, message, options)
+      },
       words: ports.words[record.language],
-      ...ports.services,
+      ...clusterPorts.services,
       say: this.#say,
       signal,
     }

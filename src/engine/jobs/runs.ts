@@ -45,9 +45,14 @@ export interface Intent {
   sentAt: number
   /**
    * `sent`: perhaps; a crash came before the answer. `unanswered`: the answer was lost, so it must not be sent again.
-   * `failed`: it changed nothing.
+   * `failed`: it has ended with an error, and may be sent again.
    */
   state: 'sent' | 'unanswered' | 'failed'
+  /** Even if it has failed, something may have changed. */
+  mayBePartlyDone?: boolean
+  /** The label of its step and what it is about, for the card. Earlier releases have stored neither. */
+  label?: string
+  subject?: string | undefined
 }
 
 /** What lists of jobs show besides the record. */
@@ -104,6 +109,7 @@ export interface StoredRun {
   hasBegun: boolean
   /** When Redis may have lost data (ms), if that was after the order. The job may have sent more than is stored. */
   lossAt?: number
+  fields: readonly string[]
   read<T>(field: RunField): T | undefined
 }
 
@@ -208,6 +214,7 @@ export class Runs {
         ([field, raw]) => isProgress(field) && this.#seal.unwrap(`run ${field}`, id, raw),
       ),
       hasEnded: this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined,
+      fields: Object.keys(fields),
       read: <T>(field: RunField) => this.#seal.unwrap<{ value: T }>(`run ${field}`, id, fields[field])?.value,
     }
     if (record && record.askedAt <= lossAt) stored.lossAt = lossAt

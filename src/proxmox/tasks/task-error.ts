@@ -3,7 +3,7 @@ import type { Proxmox } from '../port.ts'
 /** Results of backups, migrations and restores that do not name the cause. */
 const withoutCause = /^(?:job errors|migration aborted|migration problems|command '.*' failed: exit code \d+)$/
 const errorLine =
-  /\bERROR\b|^(?:vma|zstd|lzop|gzip|tar): |Decoding error|^restore failed|affinity|not allowed on|[Ii]nsufficient free space|can't migrate/
+  /\bERROR\b|(?:^| : )error: |^(?:vma|zstd|lzop|gzip|tar): |Decoding error|^restore failed|affinity|not allowed on|[Ii]nsufficient free space|can't migrate/
 const searchedLines = 50
 const mostLines = 3
 

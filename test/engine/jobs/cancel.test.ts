@@ -15,7 +15,7 @@ afterAll(() => testRedis.close())
 
 const installationWith = (hooks: StepHooks = {}) =>
   toyInstallation(testRedis, { workers: { start: startGuestWorker(hooks) } })
-const left = { name: 'Left on the cluster', value: 'guest 100' }
+const left = { name: 'Left on the cluster', value: 'guest 100\nFailed, perhaps done in part: Act (100)' }
 
 describe.concurrent('cancelling', () => {
   test('a job that waits takes it out of the queue: it never runs', async () => {
@@ -148,7 +148,9 @@ describe.concurrent('cancelling', () => {
     await until(async () => (await runs.upids(id)).length === 1, 'the task')
     await jobService.cancel(id, 'web:ana')
     expect(await ended(id)).toMatchObject({ state: 'cancelled' })
-    expect((await card(id))?.fields).toEqual([{ ...left, value: 'unknown: Permission check failed\nguest 100' }])
+    expect((await card(id))?.fields).toEqual([
+      { ...left, value: 'unknown: Permission check failed\nguest 100\nPerhaps done, result unknown: Act (100)' },
+    ])
   })
 
   test('that nobody of ours has wished is not believed', async () => {

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
 import { Refused, Unavailable } from '../../../src/core/errors.ts'
+import { known, unobserved } from '../../../src/core/evidence/observed.ts'
 import { attemptsAllowed, type JobEvent, type JobState, transition } from '../../../src/engine/jobs/job-state.ts'
 
 const refused = new Refused('no-space')
@@ -11,8 +12,9 @@ const cases: [from: string, event: JobEvent, to: JobState['name'], attempt?: num
   ['queued', { type: 'lock-held', lock: 'main:guest:100', holder: 'j-1' }, 'waiting-for-lock'],
   ['queued', { type: 'locks-acquired' }, 'running'],
   ['queued', { type: 'ended-before', as: 'ok' }, 'ended-before'],
-  ['running', { type: 'finished', outcome: {} }, 'ok'],
-  ['running', { type: 'finished', outcome: { warnings: ['no backup yet'] } }, 'warning'],
+  ['running', { type: 'finished', outcome: { verified: known(true) } }, 'ok'],
+  ['running', { type: 'finished', outcome: { verified: unobserved('no-answer') } }, 'warning'],
+  ['running', { type: 'finished', outcome: { verified: known(true), warnings: ['no backup yet'] } }, 'warning'],
   ['running', { type: 'error', error: unavailable }, 'retrying'],
   ['running', { type: 'error', error: unavailable }, 'failed', attemptsAllowed],
   ['running', { type: 'error', error: refused }, 'failed'],
@@ -35,4 +37,13 @@ describe('a job', () => {
     )
     for (const [from, { type }, to] of cases) expect(drawn).toContain(`${from} ${type} ${to}`)
   })
+})
+
+test.each([
+  [{}, 'info', 'ok'],
+  [{ state: 'ok' }, 'ok', 'ok'],
+  [{ state: 'failed' }, 'failed', 'warning'],
+] as const)('a job that replans into the answer %j shows it as %s, as when it is typed', (answer, state, name) => {
+  const event = { type: 'answered', answer: { title: 'No guest matches', ...answer } } as const
+  expect(transition(1, event)).toMatchObject({ name, answer: { state } })
 })

@@ -153,6 +153,7 @@ function splitCidr(cidr: string | undefined) {
   return { cidr, address, netmask }
 }
 
+/** Proxmox makes the pending file the real one before it runs `ifreload`, so a failed reload leaves nothing pending. */
 function apply(ctx: Context) {
   return ctx.task('srvreload', 'networking', async (task) => {
     await task.sleep(2)
@@ -160,5 +161,19 @@ function apply(ctx: Context) {
     if (!node.pendingInterfaces) return
     node.interfaces = node.pendingInterfaces.map((iface) => ({ ...iface, active: 1 }))
     delete node.pendingInterfaces
+
+    const errors = listMissingPorts(node.interfaces)
+    for (const error of errors) task.log(error)
+    if (errors.length > 0) throw new Error("command 'ifreload -a' failed: exit code 1")
   })
+}
+
+function listMissingPorts(interfaces: NetworkInterface[]): string[] {
+  // A VLAN such as `eno1.20` needs only its device.
+  const exists = (port: string) => interfaces.some(({ iface }) => iface === port || port.startsWith(`${iface}.`))
+  return interfaces.filter(isBridge).flatMap((bridge) =>
+    listPorts(bridge)
+      .filter((port) => port !== 'none' && !exists(port))
+      .map((port) => `${bridge.iface} : error: ${bridge.iface}: bridge port ${port} does not exist `),
+  )
 }

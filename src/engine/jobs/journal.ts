@@ -1,0 +1,54 @@
+/**
+ * The journal of a job is the list of its writes. It is put together from what the job stores anyway: an intent before each
+ * request, then the UPID of its task or the result of its step. So a worker cannot forget to report a write.
+ */
+import type { Intent, StoredRun } from './runs.ts'
+
+export interface Write extends Pick<Intent, 'label' | 'subject'> {
+  /** The name under which it is stored: `2/apply#3` is round 3 of the step `apply` in part 2. */
+  step: string
+  /**
+   * `open`: no answer is stored, or its task was not seen to end, so it may still take effect. `failed`: it has ended with an
+   * error, perhaps halfway. `noted`: it was left to somebody else, such as a person with a shell.
+   */
+  state: 'done' | 'failed' | 'open' | 'noted'
+  upid?: string | undefined
+}
+
+/** Lists the writes in their order, without those that are known to have changed nothing. Every task is still `open`. */
+export function listWrites(stored: StoredRun): Write[] {
+  const listSteps = (prefix: string): string[] =>
+    stored.fields.filter((field) => field.startsWith(prefix)).map((field) => field.slice(prefix.length))
+  const writes: (Write & { sentAt?: number })[] = []
+
+  // A task that was found again after a loss of data has no intent.
+  for (const step of new Set([...listSteps('intent:'), ...listSteps('upid:')])) {
+    const intent = stored.read<Intent>(`intent:${step}`)
+    const upid = stored.read<string>(`upid:${step}`)
+    const result = stored.read<{ result: unknown }>(`step:${step}`)?.result
+
+    const state = upid === undefined ? judgeRequest(intent, result) : 'open'
+    if (state !== 'no-change') writes.push({ ...intent, step, state, upid })
+  }
+
+  for (const step of listSteps('noted:')) writes.push({ ...stored.read<Intent>(`noted:${step}`), step, state: 'noted' })
+
+  return writes.sort((a, b) => (a.sentAt ?? 0) - (b.sentAt ?? 0))
+}
+
+function judgeRequest(intent: Intent | undefined, result: unknown): Write['state'] | 'no-change' {
+  if (!mayHaveChanged(intent)) return 'no-change'
+
+  // After an intent, `there` is the job's own change, found again by a later attempt.
+  if (result === 'made' || result === 'there') return 'done'
+  return intent?.state === 'failed' ? 'failed' : 'open'
+}
+
+export const mayHaveChanged = (intent: Intent | undefined): boolean =>
+  intent !== undefined && (intent.state !== 'failed' || intent.mayBePartlyDone === true)
+
+/** `2/apply#3` gives part 2 and the name `apply`. A step of the job itself has part 0. */
+export function parseStep(step: string): { part: number; name: string } {
+  const [, part = 0, name = step] = /^(?:(\d+)\/)?([^#]*)/.exec(step) ?? []
+  return { part: Number(part), name }
+}

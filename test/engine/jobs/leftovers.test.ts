@@ -1,0 +1,153 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { z } from 'zod'
+import { Refused } from '../../../src/core/errors.ts'
+import { known, unobserved } from '../../../src/core/evidence/observed.ts'
+import { type ChangeEffect, defineWorker, type Worker, type WorkerWords } from '../../../src/core/worker.ts'
+import { recordLoss } from '../../../src/engine/store/data-loss.ts'
+import { OutcomeUnknown, PveError } from '../../../src/proxmox/errors.ts'
+import { currentSendCheck } from '../../../src/proxmox/http/send-check.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
+import { newToyState, toyCommands } from '../../fixtures/toy-commands.ts'
+import { toyInstallation } from '../../fixtures/toy-installation.ts'
+import { startGuestWorker } from '../../fixtures/toy-workers.ts'
+
+let testRedis: TestRedis
+
+beforeAll(async () => {
+  testRedis = await TestRedis.start()
+})
+
+afterAll(() => testRedis.close())
+
+type Context = Parameters<Worker['run']>[0]
+type Installation = ReturnType<typeof toyInstallation>
+
+const texts: WorkerWords = { steps: { set: 'Set it' }, done: 'It is set' }
+const call = { method: 'PUT', path: '/setting' } as const
+const lostAnswer = new OutcomeUnknown(call, 'https://pve1', new Error('hang up'))
+const refusal = new Refused('not-there-after', { what: 'it' })
+const answerWith = (status: number) => new PveError(call, { endpoint: '', status, reason: '', text: 'no', fields: {} })
+const proveUndone = async () => [{ undone: 'set' }]
+
+const toWorker = (run: Worker['run'], leftovers: Worker['leftovers'] = async () => []): Worker =>
+  defineWorker({ payload: z.unknown(), locks: () => [], text: { en: texts, es: texts }, run, leftovers })
+
+/** A change that takes effect or not, and whose request ends with `error`. */
+function buildChange({ takesEffect = true, error }: { takesEffect?: boolean; error?: Error } = {}): ChangeEffect {
+  let isSet = false
+  const send = async () => {
+    currentSendCheck()?.()
+    isSet = takesEffect
+    if (error) throw error
+  }
+  return { call: 'PUT /setting', id: 'x', isDone: async () => isSet, send }
+}
+
+async function runJob(toy: Worker, prepare: (installation: Installation, id: string) => unknown = () => {}) {
+  const commands = toyCommands(startGuestWorker(), newToyState())
+  const installation = toyInstallation(testRedis, { workers: { toy }, commands })
+  const id = await installation.order({ worker: 'toy', payload: {}, title: 'Set', id: 'j-1', card: 'c-1' })
+  await prepare(installation, id)
+
+  // No wait for a request that may still arrive takes long on this clock.
+  const beganAtMs = Date.now()
+  installation.worker({ now: () => beganAtMs + (Date.now() - beganAtMs) * 1000 })
+  await installation.ended(id)
+
+  const readCard = async () => (await installation.cards.get('c-1'))!.message
+  return { ...installation, id, readCard }
+}
+
+async function readLeft(write: (context: Context) => Promise<unknown>, leftovers?: Worker['leftovers']) {
+  const { readCard } = await runJob(
+    toWorker((context) => write(context).then(() => Promise.reject(refusal)), leftovers),
+  )
+  return (await readCard()).fields?.at(-1)?.value
+}
+
+describe.concurrent('the card of a failed job', () => {
+  test.each([
+    ['was made', {}, 'Steps done: Set it (x)'],
+    ['Proxmox refused', { takesEffect: false, error: answerWith(500) }, 'nothing'],
+    ['was saved before a 500', { error: answerWith(500) }, 'Failed, perhaps done in part: Set it (x)'],
+    ['failed after an accepted request', { error: refusal }, 'Failed, perhaps done in part: Set it (x)'],
+  ])('tells of a change that %s', async (_, how, left) => {
+    expect(await readLeft(({ change }) => change('set', buildChange(how)))).toBe(left)
+  })
+
+  test('leaves out a write that its worker proves undone', async () => {
+    expect(await readLeft(({ change }) => change('set', buildChange(), 2), proveUndone)).toBe('nothing')
+  })
+
+  test('keeps a write whose answer was lost, which may still arrive', async () => {
+    const lost = buildChange({ takesEffect: false, error: lostAnswer })
+    expect(await readLeft(({ change }) => change('set', lost), proveUndone)).toBe(
+      'Perhaps done, result unknown: Set it (x)',
+    )
+  })
+
+  test('lists its writes also if its worker cannot read the cluster', async () => {
+    const left = await readLeft(
+      ({ change }) => change('set', buildChange()),
+      () => Promise.reject(new Error('no answer')),
+    )
+    expect(left).toBe('unknown: no answer\nSteps done: Set it (x)')
+  })
+
+  test('lists lines that a person may have pasted', async () => {
+    const left = await readLeft(({ says }) => says('paste', { title: 'Paste', state: 'waiting', log: ['true'] }))
+    expect(left).toBe('Perhaps done, result unknown: Run the lines in the thread')
+  })
+
+  test('lists the tasks of its parts by their own labels', async () => {
+    const starts = [100, 101].map((vmid) => startGuestWorker().job({ vmid }))
+    expect(await readLeft(({ parallelParts }) => parallelParts('set', starts, 1))).toBe('Steps done: Act (100, 101)')
+  })
+
+  test('lists a change that an earlier release sent before a crash', async () => {
+    const found = { ...buildChange(), isDone: async () => true }
+    const toy = toWorker(({ change }) => change('set', found).then(() => Promise.reject(refusal)))
+    const { readCard } = await runJob(toy, ({ redis, prefix, seal }, id) => {
+      const intent = seal.wrap('run intent:set', id, { value: { sentAt: Date.now(), state: 'sent' } })
+      return redis.hset(`${prefix}:run:${id}`, 'intent:set', intent)
+    })
+    expect((await readCard()).fields?.at(-1)?.value).toBe('Steps done: Set it')
+  })
+
+  test('does not say "nothing" after Redis has lost data', async () => {
+    const toy = toWorker(() => Promise.reject(refusal))
+    const { readCard } = await runJob(toy, ({ redis, prefix }) => recordLoss(redis, prefix))
+    expect((await readCard()).fields?.at(-1)?.value).toMatch(/^unknown: Redis has lost data/)
+  })
+
+  test('still lists the first run’s writes after a retry that wrote nothing', async () => {
+    const setting = buildChange()
+    const toy = toWorker(({ change }) => change('set', setting).then(() => Promise.reject(refusal)))
+    const { id, jobService, ended, readCard } = await runJob(toy)
+
+    await ended((await jobService.retry(id, 'web:ana'))!.id)
+    expect(await readCard()).toMatchObject({ job: 'j-1-r1', fields: [{ value: 'Steps done: Set it (x)' }] })
+  })
+})
+
+describe.concurrent('a result that could not be read back', () => {
+  const unverified = toWorker(async () => ({ title: 'It runs', verified: unobserved('error', 'got timeout') }))
+  const warning = { name: 'Warning', value: expect.stringContaining('got timeout') }
+  const whole = toWorker(({ part }) => part({ n: 1, of: 1 }, unverified.job({})).then(() => ({ verified: known(1) })))
+
+  test.each([
+    ['a job', unverified],
+    ['a part', whole],
+  ])('by %s is a warning with the reason, under a title that claims nothing', async (_, toy) => {
+    const { readCard } = await runJob(toy)
+    expect(await readCard()).toMatchObject({ state: 'warning', title: 'Set: sent, result unknown', fields: [warning] })
+  })
+
+  test('by one of several parallel parts is a warning of that part', async () => {
+    const bulk = toWorker(async ({ parallelParts }) => {
+      const [result] = await parallelParts('set', [unverified.job({})], 1)
+      return { ...result, verified: known(result) }
+    })
+    expect(await (await runJob(bulk)).readCard()).toMatchObject({ state: 'warning', fields: [warning] })
+  })
+})
