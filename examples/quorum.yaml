@@ -41,6 +41,7 @@ clusters:
 # Machines with Proxmox installed that are not in a cluster yet.
 hosts:
   - name: pve3
+    # cluster: main                         # needed if another cluster has a pve3 too
     endpoint: https://10.0.0.3:8006
     password: ${PVE3_ROOT_PASSWORD}         # root's; only `quorum worker --root` reads it
     tls: { fingerprints: ["0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF"] }   # or ca: FILE
@@ -152,12 +153,13 @@ http:                                       # health, webhooks, one-time links
 
 # How a node that is off is started again: Wake-on-LAN, its BMC by Redfish, or a webhook of your own. docs/guide/drills.md
 # Wake-on-LAN uses only the address that Proxmox has for the node: System → Options.
+# If several clusters have the name, write whose it is: main/pve1.
 power:
   pve1: { mac: bc:24:11:01:02:03 }
   pve2: { mac: bc:24:11:01:02:04, webhook: ${PVE2_POWER_WEBHOOK} }
   # pve3: { redfish: { url: https://10.0.1.3, user: quorum, password: "${PVE3_BMC_PASSWORD}", tls: { fingerprints: ["AB:CD:…"] } } }   # or ca: FILE
 
-# What a guest's users would notice, measured in drills.
+# What a guest's users would notice, measured in drills. If several clusters have the VMID, write "main/vm:100".
 probes:
   "vm:100": { tcp: 10.0.0.50:3389 }
   "ct:101": { http: http://10.0.0.51/health }

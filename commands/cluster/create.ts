@@ -94,7 +94,7 @@ export default defineCommand({
     { say: 'cluster create pvecluster first:pve1', refuses: 'own-cluster' },
     { say: 'cluster create name-that-is-too-long first:pve1', refuses: 'long-name' },
   ],
-  async plan({ args, proxmox, cluster, say, signal }) {
+  async plan({ args, proxmox, cluster, say, services, signal }) {
     const { name, link0, link1 } = args
     const status = await proxmox.clusterStatus({ signal })
     const localNode = status.members.find((member) => member.local)
@@ -107,6 +107,7 @@ export default defineCommand({
     }
     if (status.cluster) throw new Refused('own-cluster', { node: here, cluster: status.cluster.name })
     if (first !== here) throw new Refused('other-first', { cluster, here, first, name })
+    services.refuseAmbiguousHost?.(first, 'member')
 
     const addresses = await proxmox.addresses(first, { signal })
     refuseForeignLinks({ name: first, addresses }, { link0, link1 })

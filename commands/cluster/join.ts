@@ -174,6 +174,7 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
     return answer({ title: say('there', { host, cluster: membership.cluster }), state: 'ok' })
   }
 
+  services.refuseAmbiguousHost?.(host, 'new-host')
   const configuredHost = services.hosts.find(({ name }) => name === host)
   if (!configuredHost) {
     const hosts = services.hosts.map(({ name }) => name).join(', ') || services.words[asker.language].say.none
@@ -186,6 +187,7 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
     proxmox.joinInfo(undefined, viaOtherNodes),
   ])
   const typedLinks = linkNames.map((name) => args[name])
+  services.refuseAmbiguousHost?.(target.member, 'member')
   refuseUnfitCluster(target)
   refuseUnfitLinks(host, target, typedLinks)
 

@@ -82,7 +82,7 @@ export default defineCommand({
     { say: 'cluster remove pve3 unplugged:no', refuses: 'not-unplugged' },
     { say: 'cluster remove pve3', asks: true },
   ],
-  async plan({ args, proxmox, say, signal }) {
+  async plan({ args, proxmox, say, services, signal }) {
     const { unplugged, replication } = args
     const { members } = await proxmox.clusterStatus({ signal, avoid: [args.node] })
     const node = spellNodeName(members, args.node)
@@ -90,6 +90,7 @@ export default defineCommand({
 
     const removal = await checkRemoval(proxmox, node, { signal, replication })
     const { cluster, witnesses, votes, storages, replicationJobs } = removal
+    services.refuseAmbiguousHost?.(witnesses[0], 'member')
 
     const warnings = [say('forGood', { node })]
     if (replicationJobs.length > 0) warnings.push(say('replication', { jobs: replicationJobs.join(', ') }))

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { hasPowerDevice } from '../../src/cluster/nodes/power-device.ts'
+import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
@@ -84,6 +84,8 @@ export default defineCommand({
     if (sender === undefined) throw new Refused('nobody-wakes', { node })
 
     const means = services.drills.means(node)
+    refuseAmbiguousDevice(means)
+
     const plan = { title: say('title', { node }), node: sender }
     if (!hasPowerDevice(means)) {
       // An address may have been added in a shell since the node was last read.

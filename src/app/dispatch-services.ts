@@ -22,6 +22,7 @@ import { explainLine } from '../proxmox/explain.ts'
 import { describeChannels, type Readers } from './bot/channels.ts'
 import { openInstalls } from './bot/install.ts'
 import { ownTokens } from './bot/own-tokens.ts'
+import { limitDrillsTo, limitHostsTo } from './cluster-entries.ts'
 import { openDrills } from './drills.ts'
 import { explainer } from './explain-error.ts'
 import { openOncall, openPages } from './oncall.ts'
@@ -55,6 +56,12 @@ export function dispatchServices(parts: {
   const power = openPower(runtime)
   const hasEnded = async (id: string) => ((await runtime.ended.of(id)) ?? (await parts.ends.of(id))) !== undefined
 
+  const drills = openDrills(runtime, parts.schedules, parts.environment)
+  const entriesOf = (cluster: string) => ({
+    ...limitHostsTo(cluster, runtime),
+    drills: limitDrillsTo(cluster, drills, runtime, { clients: readers, labControl: parts.environment.labControl }),
+  })
+
   return {
     catalogue: runtime.catalogue,
     access: runtime.access,
@@ -71,7 +78,7 @@ export function dispatchServices(parts: {
       resumeUpdateClicks(runtime.runs),
       abortClicks(new UpsStore(queueRedis, prefix, seal)),
     ],
-    hosts: config.hosts.map(({ name, endpoint }) => ({ name, endpoint })),
+    hosts: config.hosts.map(({ name, endpoint, cluster }) => ({ name, endpoint, cluster })),
     channels: describeChannels(config),
     preferences: parts.preferences,
     jobs,
@@ -101,7 +108,8 @@ export function dispatchServices(parts: {
     measureHosts: parts.hostLooks.ask,
     oncall: openOncall(runtime),
     pages: openPages(runtime),
-    drills: openDrills(runtime, parts.schedules, parts.environment),
+    drills,
+    entriesOf: config.clusters.length > 1 ? entriesOf : undefined,
     outbox: runtime.outbox,
     async once(about, change) {
       if (await hasEnded(about.card)) return

@@ -3,8 +3,10 @@ import { accessSync, constants, existsSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { dirname } from 'node:path'
 import { readTokenRights, type TokenLook } from '../cluster/access/rights.ts'
+import { listOwnHosts } from '../cluster/nodes/ownership.ts'
 import { type Config, type Env, type Environment, lookAtKey } from '../config.ts'
 import type { Catalogue } from '../core/catalogue.ts'
+import { observe } from '../core/evidence/observed.ts'
 import type { ProxmoxAccessPort } from '../core/ports.ts'
 import type { Redis } from '../engine/store/redis.ts'
 import { lookAtRedis } from '../engine/store/redis-look.ts'
@@ -22,6 +24,7 @@ import { endpointOrigin } from '../proxmox/http/endpoints.ts'
 import type { KnownNodes } from '../proxmox/known-nodes.ts'
 import type { Proxmox, ProxmoxWriter } from '../proxmox/port.ts'
 import { describeChannels } from './bot/channels.ts'
+import { scopeOfNodes } from './cluster-entries.ts'
 import { clientOptions, readTlsTrust } from './clusters.ts'
 import { reachOf } from './contacts.ts'
 import { explainer } from './explain-error.ts'
@@ -187,6 +190,7 @@ export const openHomes = (environment: Environment): Pick<Doctor, 'ownServicesAt
  */
 export function reportRights(parts: {
   config: Config
+  nodes: Runtime['nodes']
   board: RightsBoard
   writers: { get(name: string): ProxmoxWriter }
   access: ProxmoxAccessPort
@@ -198,14 +202,18 @@ export function reportRights(parts: {
   /** A cluster that was built from `hosts:` needs no `root:` of its own, because each node keeps its password. */
   const knowsRootPasswords = async ({ name, root }: Cluster): Promise<boolean> => {
     if (root?.password) return true
-    const hostNames = config.hosts.filter(({ password }) => password !== undefined).map((host) => host.name)
-    if (hostNames.length === 0) return false
+    if (!config.hosts.some(({ password }) => password !== undefined)) return false
 
-    const status = await writers
-      .get(name)
-      .clusterStatus()
-      .catch(() => undefined)
-    return status?.members.every((member) => hostNames.includes(member.name)) === true
+    // At the first start, the node names that decide whose a host is are not known yet.
+    const unread = config.clusters.filter(
+      (other) => other.name !== name && parts.nodes.get(other.name)?.names === 'unknown',
+    )
+    await Promise.allSettled(unread.map((other) => writers.get(other.name).clusterStatus()))
+
+    const status = await observe(writers.get(name).clusterStatus())
+    const hosts = listOwnHosts(config.hosts, scopeOfNodes(parts, name))
+    const hostNames = hosts.filter(({ password }) => password !== undefined).map((host) => host.name)
+    return status.isKnown && status.value.members.every((member) => hostNames.includes(member.name))
   }
 
   const report = async (cluster: Cluster) => {

@@ -1,3 +1,4 @@
+import { createScope } from '../cluster/nodes/ownership.ts'
 import { WakeAddresses } from '../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import { wholeJobId } from '../core/worker.ts'
@@ -13,6 +14,7 @@ import { eventCard } from '../features/incidents/cards/incident-card.ts'
 import { createReader } from '../features/incidents/cards/incident-lines.ts'
 import { toDataUrl } from '../features/png/data-url.ts'
 import type { ClusterSnapshot } from '../features/watch/snapshot.ts'
+import { nameOnlyCluster, scopeOfNodes } from './cluster-entries.ts'
 import { openIncidents } from './incidents.ts'
 import { type Runtime, words } from './runtime.ts'
 import { openEventLog } from './watch.ts'
@@ -39,7 +41,9 @@ export function openDrills(
   const reports = new ReportStore(queueRedis, runtime.prefix, seal)
   const { incidents, posts } = openIncidents(runtime, lab)
   const logs = new Map(config.clusters.map(({ name }) => [name, openEventLog(runtime, name)]))
-  const devices = openDevices(config.power, labControl)
+  const devicesOf = (cluster: string) => openDevices(config.power, labControl, scopeOfNodes(runtime, cluster))
+  const onlyCluster = nameOnlyCluster(config)
+  const guestScope = createScope(onlyCluster, [...logs.keys()], () => 'unknown')
   const wakeAddresses = new WakeAddresses(queueRedis, runtime.prefix)
 
   const requireJobRecord = async (drill: string) => {
@@ -49,10 +53,11 @@ export function openDrills(
   }
 
   return {
-    ...devices,
-    listManualPowerNodes: (cluster) => listManualPowerNodes(cluster, wakeAddresses, devices),
+    // With several clusters, `limitDrillsTo` replaces the devices and the probes.
+    ...devicesOf(onlyCluster),
+    ...openProbes(config.probes, labControl, { cluster: onlyCluster, read: async () => guestScope }),
+    listManualPowerNodes: (cluster) => listManualPowerNodes(cluster, wakeAddresses, devicesOf(cluster)),
     noteWakeAddress: (cluster, node, address) => wakeAddresses.note(cluster, node, address),
-    ...openProbes(config.probes, labControl),
     tz,
     nameOf: (identity) => runtime.access.nameOf(identity),
     provenWithinMs: config.drills.provenWithinMs,

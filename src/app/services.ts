@@ -39,6 +39,10 @@ declare module '../core/services.ts' {
     isSimulated: boolean
     /** The hosts of the configuration, whether they are in a cluster or not. */
     hosts: readonly KnownHost[]
+    /** With several clusters: the services to replace in a plan, so that it gets no other cluster's hosts, devices and probes. */
+    entriesOf?: ((cluster: string) => Pick<Services, 'hosts' | 'refuseAmbiguousHost' | 'drills'>) | undefined
+    /** For a plan whose job logs in as root on this host. @throws Refused `ambiguous-entry` */
+    refuseAmbiguousHost?(name: string, use: 'member' | 'new-host'): void
     doctor: Doctor
 
     // People.

@@ -15,6 +15,7 @@ import { OutcomeUnknown, PveError } from '../proxmox/errors.ts'
 import { explainLine } from '../proxmox/explain.ts'
 import { TaskPoller, type TaskPollerOptions } from '../proxmox/tasks/task-poller.ts'
 import { keepAudit, readEnds } from './audit.ts'
+import { limitDrillsTo, nameOnlyCluster } from './cluster-entries.ts'
 import { keepNodesKnown, openReaders, openWriters } from './clusters.ts'
 import { reportRights } from './doctor.ts'
 import { openDrillSchedules, openDrills } from './drills.ts'
@@ -121,8 +122,8 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
   const restMs = options.isAlone ? restMsAlone : undefined
   const tasks = startTaskPollers(runtime, writers, { tempo: options.tempo, restMs })
   const access = openAccess(runtime)
-  const root = options.root ? openRoot(config, runtime.nodes, writers) : undefined
-  const rootAnswers = root && new RootAnswers(runtime, root, writers)
+  const rootOf = options.root ? (cluster: string) => openRoot(config, runtime.nodes, writers, cluster) : undefined
+  const rootAnswers = rootOf && new RootAnswers(runtime, rootOf, writers)
   if (!options.isAlone) rootAnswers?.start()
 
   const auditedEnds = readEnds(runtime, options.environment.dataDir, restMs)
@@ -137,6 +138,11 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
   const expiries = startExpiryChecks(runtime, planning.services)
   const briefs = startBriefs(runtime, planning.services)
   const stopStartOffers = watchForReturnedNodes(runtime, planning.services)
+
+  const { drafts, drains, power } = planning.services
+  const jobServices = { drills, drafts, drains, power, expiries: expiries.store }
+  const drillsOf = (cluster: string) =>
+    limitDrillsTo(cluster, drills, runtime, { clients: writers, labControl: options.environment.labControl })
 
   const worker = new JobRunner({
     redis: runtime.queueRedis,
@@ -154,15 +160,10 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
       audit: runtime.audit.log.append,
       outbox: runtime.outbox,
       secrets: options.secrets,
-      root,
+      root: rootOf?.(nameOnlyCluster(config)),
       access,
-      services: {
-        drills,
-        drafts: planning.services.drafts,
-        drains: planning.services.drains,
-        power: planning.services.power,
-        expiries: expiries.store,
-      },
+      services: jobServices,
+      forCluster: (cluster) => ({ root: rootOf?.(cluster), services: { ...jobServices, drills: drillsOf(cluster) } }),
       words,
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>
@@ -194,6 +195,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
   const upsMonitors = startUpsMonitors(runtime, { enqueue: jobService.enqueue, lab })
   const rightsReports = reportRights({
     config,
+    nodes: runtime.nodes,
     board: new RightsBoard(runtime.queueRedis, runtime.prefix, runtime.seal),
     writers,
     access,

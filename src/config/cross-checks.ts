@@ -2,6 +2,7 @@
 import { closestMatches } from '../core/parsing/closest-matches.ts'
 import { parseDurationMs } from '../core/parsing/values/duration.ts'
 import { hostAndPort, hostOf, isLinkLocal, isLoopback } from './address.ts'
+import { parseEntryKey } from './entry-keys.ts'
 import type { Finding, Path } from './faults.ts'
 import type { ProcessRole } from './secret-places.ts'
 import { isMap } from './shorthands.ts'
@@ -77,7 +78,7 @@ export function crossChecks(data: unknown, written: unknown, role: ProcessRole):
 function* checkDuplicates(file: Place): Iterable<Finding> {
   yield* findRepeated(file.all('clusters.*.name'), 'is the name of another cluster too')
   yield* findRepeated(file.all('clusters.*.endpoints.*'), 'is listed already')
-  yield* findRepeated(file.all('hosts.*.name'), 'is the name of another host too')
+  yield* checkHostNames(file.all('hosts.*'))
   yield* findRepeated(file.all('people.*.name'), 'is the name of another person too')
   yield* findRepeated(file.all('people.*.ids.*'), 'is listed already, and belongs to one person')
 
@@ -85,6 +86,21 @@ function* checkDuplicates(file: Place): Iterable<Finding> {
   const withFixedPort = listeners.filter(({ text }) => !text?.endsWith(':0'))
   yield* findRepeated(withFixedPort, 'is taken by another listener of this file')
 }
+
+function* checkHostNames(hosts: Place[]): Iterable<Finding> {
+  const clusterOf = (host: Place) => host.at('cluster').text
+  const nameOf = (host: Place) => host.at('name')
+  for (const cluster of new Set(hosts.map(clusterOf))) {
+    const names = hosts.filter((host) => clusterOf(host) === cluster).map(nameOf)
+    yield* findRepeated(names, 'is the name of another host too')
+  }
+
+  // An installation medium finds its host by the name alone, and erases a disk there.
+  const installable = hosts.filter((host) => host.at('install').isGiven)
+  yield* findRepeated(installable.map(nameOf), 'is the name of another host with install too')
+}
+
+const keyOf = ({ path }: Place) => parseEntryKey(String(path.at(-1)))
 
 function* findRepeated(places: Place[], says: string): Iterable<Finding> {
   const known = new Set<string>()
@@ -97,7 +113,10 @@ function* findRepeated(places: Place[], says: string): Iterable<Finding> {
 }
 
 function* checkNames(file: Place, role: ProcessRole): Iterable<Finding> {
-  const clusters = [...file.all('channels.*.cluster'), ...file.all('roles.*.clusters.*')]
+  const clusters = ['channels.*.cluster', 'roles.*.clusters.*', 'hosts.*.cluster'].flatMap((path) => file.all(path))
+  for (const entry of [...file.all('power.*'), ...file.all('probes.*')]) {
+    clusters.push(new Place(keyOf(entry).cluster, entry.path))
+  }
   // The lab brings clusters of its own.
   if (role !== 'lab') yield* findUnlisted(clusters, 'cluster', file.all('clusters.*.name'), 'clusters')
 
@@ -239,7 +258,7 @@ function* checkOwnPlaces(file: Place): Iterable<Finding> {
 
 function* checkProbes(file: Place, role: ProcessRole): Iterable<Finding> {
   for (const probe of file.all('probes.*')) {
-    if (!/^(?:vm|ct):[1-9]\d{2,8}$/.test(String(probe.path.at(-1)))) {
+    if (!/^(?:vm|ct):[1-9]\d{2,8}$/.test(keyOf(probe).name)) {
       yield probe.finding('is not the name of a guest', 'Write "vm:NUMBER" or "ct:NUMBER", in quotes.')
     }
 

@@ -176,6 +176,7 @@ export function fileSchema(role: ProcessRole, folder: string) {
 
   const host = map({
     name: nodeName,
+    cluster: clusterName.optional(),
     endpoint,
     password: secret.optional(),
     tls: tls.optional(),

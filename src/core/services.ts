@@ -51,6 +51,8 @@ export interface KnownHost {
   name: string
   /** `https://host:port`. */
   endpoint: string
+  /** The cluster that the configuration gives it to. */
+  cluster?: string | undefined
 }
 
 /**

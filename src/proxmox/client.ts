@@ -13,6 +13,7 @@ import { storageReads, storageWrites } from './calls/storage.ts'
 import { taskReads, taskWrites } from './calls/task.ts'
 import { usageReads } from './calls/usage.ts'
 import { CapabilityProbe } from './capabilities.ts'
+import { withClusterProof } from './cluster-identity.ts'
 import { PveError, TfaRequired } from './errors.ts'
 import { nodeReads } from './find-nodes.ts'
 import type { Auth } from './http/credentials.ts'
@@ -59,7 +60,7 @@ export const createProxmox = (options: ProxmoxOptions): Proxmox & Closable => op
 /** A client that can also change guests, HA, nodes and storages. */
 export function createProxmoxWriter(options: ProxmoxOptions): ProxmoxWriter & Closable {
   const { client, reads } = openClient(options)
-  return { ...reads, ...commonWrites(client), ...connectionMethods(options) }
+  return { ...reads, ...commonWrites(client), ...connectionMethods(options, reads) }
 }
 
 /** A client that can also change permissions, but nothing else. */
@@ -74,15 +75,21 @@ export function createProxmoxRoot(options: ProxmoxOptions): ProxmoxRoot {
   return {
     ...reads,
     ...commonWrites(client),
-    ...connectionMethods(options),
+    ...connectionMethods(options, reads),
     ...rootWrites(client),
     ...cephRootWrites(client),
     logIn: (callOptions) => logIn(reads, callOptions),
   }
 }
 
-const connectionMethods = (options: ProxmoxOptions): Pick<ProxmoxWriter, 'openAsRoot' | 'isPinned'> => ({
-  openAsRoot: (node, password) => createProxmoxRoot({ ...options, prefer: node, auth: { root: { password } } }),
+const connectionMethods = (
+  options: ProxmoxOptions,
+  reads: Proxmox,
+): Pick<ProxmoxWriter, 'openAsRoot' | 'isPinned'> => ({
+  openAsRoot(node, password) {
+    const root = createProxmoxRoot({ ...options, prefer: node, auth: { root: { password } } })
+    return withClusterProof(root, reads, node)
+  },
   isPinned(endpoint) {
     const hasPins = (options.tls?.fingerprints ?? []).length > 0
     return hasPins && options.endpoints.map(endpointOrigin).includes(endpoint)
@@ -161,7 +168,7 @@ function openClient(options: ProxmoxOptions): { client: Client; reads: Proxmox &
     ...haReads(client),
     ...healthReads(client),
     ...hostReads(client),
-    ...nodeReads(client, endpoints, cluster.joinInfo),
+    ...nodeReads(client, endpoints, cluster.joinInfo, options.nodes),
     ...storageReads(client),
     ...taskReads(client),
     ...usageReads(client),

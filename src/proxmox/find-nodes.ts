@@ -2,6 +2,7 @@ import { listAbsentNodes } from '../core/evidence/node-liveness.ts'
 import type { Client } from './api.ts'
 import type { Endpoints } from './http/endpoints.ts'
 import type { RequestOptions } from './http/engine.ts'
+import type { KnownNodes } from './known-nodes.ts'
 import type { CallOptions } from './port.ts'
 import { type ClusterStatus, ClusterStatusReply, type JoinInfo } from './replies/cluster.ts'
 import { HaStatusReply } from './replies/ha.ts'
@@ -14,6 +15,7 @@ export function nodeReads(
   { api, read }: Client,
   endpoints: Endpoints,
   joinInfo: (node: undefined, options: CallOptions) => Promise<JoinInfo | undefined>,
+  knownNodes: KnownNodes | undefined,
 ) {
   async function clusterStatus(options?: RequestOptions): Promise<ClusterStatus> {
     const call = api(options).cluster.status.$get()
@@ -21,6 +23,7 @@ export function nodeReads(
     const { endpoint } = await call
     const { cluster, members } = status
     endpoints.identify(endpoint, members)
+    knownNodes?.noteNames(members)
 
     const offline = listAbsentNodes(members)
     const isMajorityOnline = 2 * offline.length < members.length
@@ -47,7 +50,11 @@ export function nodeReads(
     await Promise.allSettled(askEach(endpoints.unidentified, options))
     const info = await joinInfo(undefined, { timeoutMs: statusTimeoutMs, ...options })
     // A host that is in no cluster, or is just joining one, names no members.
-    if (info) endpoints.learn(info.members)
+    if (info) {
+      knownNodes?.noteNames(info.members)
+      endpoints.learn(info.members)
+    }
+    knownNodes?.save()
   }
 
   async function reachableNodes(options?: CallOptions): Promise<string[]> {

@@ -13,7 +13,15 @@ const KnownNode = z.object({
 })
 export type KnownNode = z.output<typeof KnownNode>
 
-const Contents = z.object({ trust: z.string(), nodes: z.array(KnownNode) })
+const Contents = z.object({ trust: z.string(), nodes: z.array(KnownNode), names: z.array(z.string()).optional() })
+
+interface StoredNodes {
+  nodes: readonly KnownNode[]
+  /** Also the nodes without a known address, such as a host that is in no cluster. */
+  names: readonly string[]
+}
+
+const noNodes: StoredNodes = { nodes: [], names: [] }
 
 /**
  * Stores the nodes of one cluster in a file next to the key, which only Quorum can write: anybody who could add a fingerprint
@@ -30,20 +38,24 @@ export class KnownNodesFile {
   }
 
   /** Empty if the file is missing or unreadable: the cluster names its nodes again. */
-  read(): KnownNode[] {
+  read(): StoredNodes {
     try {
-      const { trust, nodes } = Contents.parse(JSON.parse(readFileSync(this.#path, 'utf8')))
-      return trust === this.#trust ? nodes : []
+      const {
+        trust,
+        nodes,
+        names = nodes.map(({ name }) => name),
+      } = Contents.parse(JSON.parse(readFileSync(this.#path, 'utf8')))
+      return trust === this.#trust ? { nodes, names } : noNodes
     } catch {
-      return []
+      return noNodes
     }
   }
 
   /** Replaces the whole file at once, since several processes use it. */
-  write(nodes: readonly KnownNode[]): void {
+  write(stored: StoredNodes): void {
     mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 })
     const draft = `${this.#path}.${process.pid}`
-    writeFileSync(draft, JSON.stringify({ trust: this.#trust, nodes }), { mode: 0o600 })
+    writeFileSync(draft, JSON.stringify({ trust: this.#trust, ...stored }), { mode: 0o600 })
     chmodSync(draft, 0o600)
     renameSync(draft, this.#path)
   }
@@ -59,11 +71,24 @@ export class KnownNodes {
   /** Origin → name of the node that answers there. */
   readonly #names = new Map<string, string>()
   #members: readonly KnownNode[]
+  #listedNames: readonly string[]
+  #stored: StoredNodes
 
   /** @param file stores the nodes for the next start */
   constructor(file?: KnownNodesFile) {
     this.#file = file
-    this.#members = file?.read() ?? []
+    this.#stored = file?.read() ?? noNodes
+    this.#members = this.#stored.nodes
+    this.#listedNames = this.#stored.names
+  }
+
+  /** The names of all nodes as the cluster has last listed them, also before this process started. */
+  get names(): readonly string[] | 'unknown' {
+    return this.#listedNames.length > 0 ? this.#listedNames : 'unknown'
+  }
+
+  noteNames(nodes: readonly { name: string }[]): void {
+    this.#listedNames = nodes.map(({ name }) => name).sort()
   }
 
   get members(): readonly KnownNode[] {
@@ -94,6 +119,14 @@ export class KnownNodes {
   learn(members: readonly KnownNode[]): void {
     if (JSON.stringify(members) === JSON.stringify(this.#members)) return
     this.#members = members
-    this.#file?.write(members)
+    this.save()
+  }
+
+  /** Writes the file if something has changed. */
+  save(): void {
+    const current = { nodes: this.#members, names: this.#listedNames }
+    if (JSON.stringify(current) === JSON.stringify(this.#stored)) return
+    this.#stored = current
+    this.#file?.write(current)
   }
 }

@@ -118,7 +118,7 @@ export interface ProxmoxWriter
 
 /** Acts as root@pam, with a ticket. Only a worker started with `--root` has a stored password for it. */
 export interface ProxmoxRoot extends ProxmoxWriter, ReturnType<typeof rootWrites>, ReturnType<typeof cephRootWrites> {
-  /** Whether the password is right; other failures are thrown. */
+  /** Whether the password is right; other failures are thrown. On a node of a cluster it also runs `requireSameCluster`. */
   logIn(options?: CallOptions): Promise<'in' | 'wrong-password' | 'second-factor'>
   close(): Promise<void>
 }

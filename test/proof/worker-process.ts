@@ -88,7 +88,7 @@ export async function startWorkerProcess(options: {
       ...runtime,
       audit: audit.log.append,
       secrets: openSecrets(runtime, queueRedis),
-      root: openRoot(config, runtime.nodes),
+      root: openRoot(config, runtime.nodes, writers, writers.names[0]!),
       access,
       services: {
         drills,

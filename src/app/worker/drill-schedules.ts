@@ -2,6 +2,7 @@ import type { Config, Environment } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { findNode } from '../../core/guests/find.ts'
 import { fill } from '../../core/language.ts'
+import { nameClusterInFields } from '../../core/orders/name-cluster.ts'
 import type { OrderedJob } from '../../core/orders/order.ts'
 import { stillAllowed } from '../../core/orders/rights.ts'
 import { describeQueuedJob } from '../../core/orders/schedule.ts'
@@ -18,6 +19,7 @@ import { type ScheduleActions, ScheduleManager } from '../../features/drills/sch
 import type { ScheduleStore } from '../../features/drills/schedules/schedule-store.ts'
 import { createReader } from '../../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../../features/incidents/incidents.ts'
+import { limitDrillsTo } from '../cluster-entries.ts'
 import { openViews } from '../clusters.ts'
 import { openHomes } from '../doctor.ts'
 import { explainer } from '../explain-error.ts'
@@ -78,7 +80,7 @@ function openScheduledRuns(
   const { audit, outbox, report, runs, seal } = runtime
   const views = openViews(runtime)
   const oncall = openOncall(runtime)
-  const factSources = { jobs, incidents, doctor: openHomes(environment), drills }
+  const factSources = { jobs, incidents, doctor: openHomes(environment) }
 
   return {
     async checkConditions(schedule, at) {
@@ -123,7 +125,9 @@ function openScheduledRuns(
 
     const proxmox = views.get(cluster)
     const signal = AbortSignal.timeout(readTimeoutMs)
-    const facts = await readDrillFacts(proxmox, { ...order, services: factSources, cluster, signal })
+    const ownDrills = limitDrillsTo(cluster, drills, runtime, { clients: views, labControl: environment.labControl })
+    const services = { ...factSources, drills: ownDrills }
+    const facts = await readDrillFacts(proxmox, { ...order, services, cluster, signal })
     const { nodes } = facts.look.ha
     // This throws if the node has left the cluster.
     findNode(nodes, order.node, cluster)
@@ -136,6 +140,7 @@ function openScheduledRuns(
     const id = seal.name(['drill', cluster, schedule.id, at])
     const node = findOtherNode(nodes, order.node)
     const job = createDrillJob(schedule, plan, { id, at, node, since: await proxmox.nodeTime(node) })
+    job.shows = nameClusterInFields(job.shows, job, { clusterNames: views.names, words })
 
     const refusal = await stillAllowed({ ...runtime, proxmox: views }, job)
     return refusal ? skipped('rights-removed') : { type: 'started', job }

@@ -11,6 +11,7 @@ import { readCluster } from '../../features/incidents/read-cluster.ts'
 import { VerdictPoster } from '../../features/incidents/verdicts/verdict-poster.ts'
 import { OutageFollower } from '../../features/power/outage-follower.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
+import { scopeOfNodes } from '../cluster-entries.ts'
 import { openIncidents } from '../incidents.ts'
 import { countLoopError } from '../loop-health.ts'
 import { openOncall } from '../oncall.ts'
@@ -29,12 +30,12 @@ export function startIncidentUpdaters(
   const { config, seal, outbox, log, expectations, access } = runtime
   const oncall = openOncall(runtime)
   const makeId = (value: unknown) => seal.name(value)
-  const devices = openDevices(config.power, labControl)
   const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
   const power = openPower(runtime)
 
   return config.clusters.flatMap(({ name: cluster, pollMs }) => {
     const events = openEventLog(runtime, cluster)
+    const devices = openDevices(config.power, labControl, scopeOfNodes(runtime, cluster))
     const read: ReadCluster = (options) => readCluster(clusters.get(cluster), options)
     const updater = new IncidentUpdater({
       cluster,

@@ -12,13 +12,13 @@ type Writers = ReturnType<typeof openWriters>
 
 export class RootAnswers {
   readonly #runtime: Runtime
-  readonly #root: RootAccess
+  readonly #rootOf: (cluster: string) => RootAccess
   readonly #writers: Writers
   #workers: { close(): Promise<void> }[] | undefined
 
-  constructor(runtime: Runtime, root: RootAccess, writers: Writers) {
+  constructor(runtime: Runtime, rootOf: (cluster: string) => RootAccess, writers: Writers) {
     this.#runtime = runtime
-    this.#root = root
+    this.#rootOf = rootOf
     this.#writers = writers
   }
 
@@ -28,8 +28,11 @@ export class RootAnswers {
     const warn = (error: Error): void => queues.log.warn({ error: error.message }, 'root checks')
 
     this.#workers ??= [
-      answerHostMeasurements({ ...queues, look: createHostMeasurer(this.#root, this.#writers) }),
-      answerRootChecks(queues, createRootChecker(this.#root, this.#writers), warn),
+      answerHostMeasurements({
+        ...queues,
+        look: (cluster, names) => createHostMeasurer(this.#rootOf(cluster), this.#writers)(cluster, names),
+      }),
+      answerRootChecks(queues, (cluster, nodes) => createRootChecker(this.#rootOf(cluster))(cluster, nodes), warn),
     ]
   }
 

@@ -1,9 +1,13 @@
+import { findEntry, listOwnHosts, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import type { Config } from '../../config.ts'
 import { Refused } from '../../core/errors.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { Secret } from '../../core/secret.ts'
 import { createProxmoxRoot, type ProxmoxOptions } from '../../proxmox/client.ts'
+import { withClusterProof } from '../../proxmox/cluster-identity.ts'
 import { lookAtCertificate } from '../../proxmox/http/certificate.ts'
 import type { Clusters, RootAccess, RootPlace } from '../../proxmox/port.ts'
+import { scopeOfNodes } from '../cluster-entries.ts'
 import { readTlsTrust } from '../clusters.ts'
 import type { Runtime } from '../runtime.ts'
 
@@ -11,47 +15,52 @@ const connectTimeoutMs = 3000
 
 /**
  * Logs in as root@pam on configured hosts and clusters, for the calls that Proxmox refuses to tokens.
- * @param clients are asked for the certificate of a host that has joined their cluster
+ * @param clients tell what identifies a cluster, and the certificate of a host that has joined it
+ * @param ownCluster the cluster of the job. The hosts of other clusters are out of its reach.
  */
 export function openRoot(
-  { clusters, hosts }: Pick<Config, 'clusters' | 'hosts'>,
-  nodes: Runtime['nodes'] = new Map(),
-  clients?: Clusters,
+  config: Pick<Config, 'clusters' | 'hosts'>,
+  nodes: Runtime['nodes'],
+  clients: Pick<Clusters, 'get'>,
+  ownCluster: string,
 ): RootAccess {
-  const findHost = (name: string) => hosts.find((host) => host.name === name)
+  const { clusters, hosts } = config
+  const scope = scopeOfNodes({ config, nodes }, ownCluster)
   const findCluster = (name: string | undefined) => clusters.find((cluster) => cluster.name === name)
+  const findOwnHost = (name: string) => listOwnHosts(hosts, scope).find((host) => host.name === name)
 
-  const password = ({ host, cluster }: RootPlace): Secret | undefined =>
-    findHost(host)?.password ?? findCluster(cluster)?.root?.password
+  /** @throws Refused `ambiguous-entry`, unless the cluster's own password makes the entry needless */
+  function findHost({ host, cluster }: RootPlace) {
+    const lookup = findEntry('hosts', hosts, host, scope)
+    const hasOwnPassword = findCluster(cluster)?.root?.password !== undefined
+    if (lookup.kind === 'ambiguous' && !hasOwnPassword) throw toAmbiguityError(lookup.ambiguity)
+    return findOwnHost(host)
+  }
 
-  /** @throws Refused `unknown-host` */
+  const password = (place: RootPlace): Secret | undefined =>
+    findHost(place)?.password ?? findCluster(place.cluster)?.root?.password
+
+  /** @throws Refused `unknown-host`, `ambiguous-entry` */
   function requireHost(name: string) {
-    const host = findHost(name)
+    const host = findHost({ host: name })
     if (host) return host
-    throw new Refused('unknown-host', { given: name, hosts: hosts.map((known) => known.name).join(', ') || '-' })
+
+    const names = listOwnHosts(hosts, scope).map((known) => known.name)
+    throw new Refused('unknown-host', { given: name, hosts: names.join(', ') || '-' })
   }
 
   /** Read again each time, because the join may have ended a moment ago, in another process. */
-  async function readMemberFingerprints({ host, cluster }: RootPlace): Promise<string[]> {
-    if (!clients) return []
-
-    const names = cluster === undefined ? clients.names : [cluster]
-    const options = { avoid: [host], timeoutMs: connectTimeoutMs }
-    const infos = await Promise.all(
-      names.map((name) =>
-        clients
-          .get(name)
-          .joinInfo(undefined, options)
-          .catch(() => undefined),
-      ),
-    )
-    return infos.flatMap((info) => info?.members.find(({ name }) => name === host)?.fingerprint ?? [])
+  async function readMemberFingerprints({ host }: RootPlace): Promise<string[]> {
+    const reading = clients.get(ownCluster).joinInfo(undefined, { avoid: [host], timeoutMs: connectTimeoutMs })
+    const info = await bestEffort(reading, 'without it, only the configured certificate is trusted')
+    const fingerprint = info?.members.find(({ name }) => name === host)?.fingerprint
+    return fingerprint ? [fingerprint] : []
   }
 
   /** Each node keeps its own root password after a join, so that password is sent to the node's own address. */
   function connectionTo(place: RootPlace): Omit<ProxmoxOptions, 'auth'> {
     const cluster = findCluster(place.cluster)
-    const host = findHost(place.host)
+    const host = findHost(place)
     const usesClusterPassword = host?.password === undefined && cluster?.root?.password !== undefined
     if (cluster && (!host || usesClusterPassword)) {
       const { name, endpoints } = cluster
@@ -69,15 +78,19 @@ export function openRoot(
   return {
     isPinned({ host, cluster: name }) {
       const cluster = findCluster(name)
-      const endpoint = findHost(host)?.endpoint
+      const endpoint = findOwnHost(host)?.endpoint
       if (!cluster || endpoint === undefined) return false
       return cluster.endpoints.includes(endpoint) && (cluster.tls.fingerprints ?? []).length > 0
     },
-    knows: (place) => password(place) !== undefined,
+    knows: ({ host, cluster }) => (findOwnHost(host)?.password ?? findCluster(cluster)?.root?.password) !== undefined,
     password,
     open(place, given = password(place)) {
       if (!given) throw new Error(`root's password of ${JSON.stringify(place)} is unknown`)
-      return createProxmoxRoot({ ...connectionTo(place), auth: { root: { password: given } } })
+      const client = createProxmoxRoot({ ...connectionTo(place), auth: { root: { password: given } } })
+
+      // A host that is to join has no cluster to prove. The join checks its name, and that it is in none.
+      if (place.cluster === undefined) return client
+      return withClusterProof(client, clients.get(ownCluster), place.host)
     },
     async shows(host, fingerprint) {
       const { endpoint } = requireHost(host)

@@ -2,6 +2,7 @@
 import { Refused } from '../../core/errors.ts'
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
+import { type Ambiguity, toAmbiguityError } from './ownership.ts'
 
 /** `transitional`: the device reports another state, such as powering on, powering off or paused. The node has power then. */
 export type PowerState = 'on' | 'off' | 'transitional' | 'unknown'
@@ -24,6 +25,13 @@ export interface DrillMeans {
   storage: boolean
   /** The lab, a power device, another node by Wake-on-LAN, or a person. */
   restore: 'lab' | 'redfish' | 'webhook' | 'wake' | 'person'
+  /** An entry of this name is not used, because it may be another cluster's. `restore` is what it offers. */
+  ambiguity?: Ambiguity & { restore: DrillMeans['restore'] }
+}
+
+/** For a command that needs the power device of a node. @throws Refused `ambiguous-entry` */
+export function refuseAmbiguousDevice({ ambiguity }: DrillMeans): void {
+  if (ambiguity) throw toAmbiguityError(ambiguity)
 }
 
 /** Whether the node has a power device of its own in the configuration. */

@@ -1,5 +1,6 @@
 /** Logs in as root@pam, for the calls that Proxmox does not allow to an API token. */
 import { Refused } from '../../core/errors.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { fill, type Values } from '../../core/language.ts'
 import type { ProxmoxRootPort, Words } from '../../core/ports.ts'
 import type { Secret } from '../../core/secret.ts'
@@ -21,9 +22,9 @@ export async function readRootPassword({ root, words, secret }: Context, step: s
 }
 
 /**
- * Logs in as root@pam, so that a wrong password is reported before anything is changed.
+ * Logs in as root@pam, so that a wrong password or a wrong cluster is reported before anything is changed.
  * @param about values for the texts of the errors: `host` is the host that joins or leaves, `member` a node of the cluster
- * @throws Refused `root-password`, `root-second-factor`
+ * @throws Refused `root-password`, `root-second-factor`, `root-other-host`
  */
 export async function logInAsRoot(
   root: ProxmoxRootPort,
@@ -48,6 +49,7 @@ export const isSuccess = (exit: string): boolean => exit === 'OK' || exit.starts
 
 /** The error of a Proxmox task. Undefined while it runs, after success, or when it cannot be read. */
 export async function readFailure(client: Pick<RootClient, 'task'>, upid: string): Promise<string | undefined> {
-  const exit = (await client.task(upid, { timeoutMs: 2500 }).catch(() => undefined))?.exit
+  const task = await bestEffort(client.task(upid, { timeoutMs: 2500 }), 'callers prove success by the cluster itself')
+  const exit = task?.exit
   return exit === undefined || isSuccess(exit) ? undefined : exit
 }

@@ -86,10 +86,11 @@ async function valuesOf(entry: Entry, name: string, facts: ArgFacts, sources: Va
 }
 
 /** The hosts of the configuration that are not in the cluster yet. */
-async function listHosts({ lists, proxmox }: ValueSources): Promise<Choice[]> {
+async function listHosts({ lists, proxmox, cluster }: ValueSources): Promise<Choice[]> {
   if (!lists) return []
   const members = (await proxmox?.resources().catch(() => undefined))?.nodes ?? []
   return lists.hosts
+    .filter((host) => host.cluster === undefined || host.cluster === cluster)
     .filter((host) => !members.some(({ name }) => name === host.name))
     .map(({ name }) => ({ value: name, label: name }))
 }

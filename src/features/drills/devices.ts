@@ -1,9 +1,14 @@
+import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import type { DrillMeans, PowerDevice } from '../../cluster/nodes/power-device.ts'
 import { openPowerWebhook, postCommand } from '../../cluster/nodes/power-webhook.ts'
 import { RedfishDevice } from '../../cluster/nodes/redfish.ts'
 import type { WakeAddresses } from '../../cluster/nodes/wake-addresses.ts'
 import type { Config } from '../../config/assemble.ts'
+import { listEntries } from '../../config/entry-keys.ts'
+import { observe } from '../../core/evidence/observed.ts'
 import type { DrillServices } from './drills.ts'
+
+type Source = Config['power'][string]
 
 /** The nodes that only a person can power on: they have no wake-on-LAN address and no power device. The lab has none. */
 export async function listManualPowerNodes(
@@ -16,20 +21,25 @@ export async function listManualPowerNodes(
 }
 
 /**
- * Switches the power and the network of nodes: by the power devices of the configuration, or by the simulator of the lab,
- * whose address is `labControl`.
+ * Switches the power and the network of one cluster's nodes: by the power devices of the configuration, or by the simulator
+ * of the lab, whose address is `labControl`.
  */
 export function openDevices(
   sources: Config['power'],
   labControl: string | undefined,
+  scope: ClusterScope = onlyCluster,
 ): Pick<DrillServices, 'means' | 'power' | 'testPower' | 'readPower' | 'network'> {
   const isLab = labControl !== undefined
 
-  const findSource = (node: string): Config['power'][string] | undefined =>
-    Object.entries(sources).find(([name]) => name.toLowerCase() === node.toLowerCase())?.[1]
+  const entries = listEntries(sources)
 
-  const chooseRestoreMethod = (node: string): DrillMeans['restore'] => {
-    const source = findSource(node)
+  const findSource = (node: string): Source | undefined => {
+    const lookup = findEntry('power', entries, node, scope)
+    if (lookup.kind === 'ambiguous') throw toAmbiguityError(lookup.ambiguity)
+    return lookup.kind === 'own' ? lookup.entry.value : undefined
+  }
+
+  const chooseRestoreMethod = (source: Source | undefined): DrillMeans['restore'] => {
     if (!source) return isLab ? 'lab' : 'person'
     if (source.redfish) return 'redfish'
     // The bot does not hold the address of a webhook, but it sees the key.
@@ -44,15 +54,23 @@ export function openDevices(
 
   return {
     means(node) {
-      const restore = chooseRestoreMethod(node)
+      const lookup = findEntry('power', entries, node, scope)
+      if (lookup.kind === 'ambiguous') {
+        const ambiguity = { ...lookup.ambiguity, restore: chooseRestoreMethod(lookup.entry.value) }
+        return { power: false, network: false, storage: false, restore: 'person', ambiguity }
+      }
+
+      const restore = chooseRestoreMethod(findSource(node))
       return { power: restore !== 'wake' && restore !== 'person', network: isLab, storage: isLab, restore }
     },
-    power: (node, to) => openDevice(node).switchTo(to),
-    testPower: (node) => openDevice(node).test(),
-    readPower: (node) =>
-      openDevice(node)
-        .readState()
-        .catch(() => 'unknown'),
+    power: async (node, to) => openDevice(node).switchTo(to),
+    testPower: async (node) => openDevice(node).test(),
+    async readPower(node) {
+      if (findEntry('power', entries, node, scope).kind === 'ambiguous') return 'unknown'
+
+      const state = await observe(openDevice(node).readState())
+      return state.isKnown ? state.value : 'unknown'
+    },
     network: (node, to, storage) =>
       storage === undefined
         ? postCommand(`${labControl}/api/lab/nodes/${node}`, { network: to })

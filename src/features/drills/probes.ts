@@ -3,7 +3,10 @@ import { lookup } from 'node:dns'
 import { request as http } from 'node:http'
 import { request as https } from 'node:https'
 import { connect, isIP, type LookupFunction } from 'node:net'
+import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import { isLinkLocal, isLoopback } from '../../config/address.ts'
+import { listEntries } from '../../config/entry-keys.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { DrillServices } from './drills.ts'
 
 /** Where a service of a guest answers: a TCP port, or a URL. */
@@ -16,19 +19,41 @@ export interface ProbeAddress {
 export function openProbes(
   configured: Readonly<Record<string, ProbeAddress>>,
   labControl: string | undefined,
-): Pick<DrillServices, 'probe'> {
+  scope: { cluster: string; read(): Promise<ClusterScope> },
+): Pick<DrillServices, 'probe'> & { refuseAmbiguousProbes(sids: readonly string[]): Promise<void> } {
+  const entries = listEntries(configured)
+
+  // The other clusters are read at most once, and only for an entry that names no cluster.
+  let pendingScope: Promise<ClusterScope> | undefined
+  const lookUp = async (sid: string) => {
+    const found = findEntry('probes', entries, sid, { ...onlyCluster, cluster: scope.cluster })
+    if (found.kind === 'none' || found.entry.cluster !== undefined) return found
+
+    pendingScope ??= scope.read()
+    return findEntry('probes', entries, sid, await pendingScope)
+  }
+
   // In the lab the services of guests run on this machine; elsewhere no probe may connect to this machine or its link.
   const isAllowed = (address: string) => labControl !== undefined || isForeign(address)
 
   const labAddresses = new Map<string, Promise<ProbeAddress | undefined>>()
   const findAddress = async (sid: string): Promise<ProbeAddress | undefined> => {
-    if (configured[sid] || labControl === undefined) return configured[sid]
+    const found = await lookUp(sid)
+    if (found.kind === 'own') return found.entry.value
+    if (labControl === undefined) return undefined
+
     const pendingAddress = labAddresses.get(sid) ?? fetchLabAddress(labControl, sid)
     labAddresses.set(sid, pendingAddress)
     return pendingAddress
   }
 
   return {
+    async refuseAmbiguousProbes(sids) {
+      for (const sid of sids) {
+        const found = await lookUp(sid)
+        if (found.kind === 'ambiguous') throw toAmbiguityError(found.ambiguity)
+      }
+    },
     async probe(sids) {
       const answers = sids.map(async (sid) => {
         const address = await findAddress(sid)
@@ -47,7 +72,7 @@ const isForeign = (address: string): boolean => {
 
 async function fetchLabAddress(control: string, sid: string): Promise<ProbeAddress | undefined> {
   const url = `${control}/api/lab/guests/${sid.slice(sid.indexOf(':') + 1)}/probe`
-  const response = await fetch(url).catch(() => undefined)
+  const response = await bestEffort(fetch(url), 'a guest without a probe gets no measurement')
   return response?.ok ? ((await response.json()) as ProbeAddress) : undefined
 }
 

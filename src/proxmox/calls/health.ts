@@ -3,6 +3,7 @@ import type { CallOptions, GuestRef } from '../port.ts'
 import {
   AgentFileSystemsReply,
   AptSourcesReply,
+  AuthorityFingerprintReply,
   CertificatesReply,
   DiskHealthReply,
   ReplicationRunsReply,
@@ -23,6 +24,9 @@ export const healthReads = ({ api, read }: Client) => ({
     read(ThinPoolsReply, api(options).nodes.$(node).disks.lvmthin.$get()),
   certificateDates: (node: string, options?: CallOptions) =>
     read(CertificatesReply, api(options).nodes.$(node).certificates.info.$get()),
+  /** The certificate authority that all nodes of a cluster share. It needs no privilege. */
+  authorityFingerprint: (node: string, options?: CallOptions) =>
+    read(AuthorityFingerprintReply, api(options).nodes.$(node).certificates.info.$get()),
   usesAcme: (node: string, options?: CallOptions) => read(UsesAcmeReply, api(options).nodes.$(node).config.$get()),
   aptSources: (node: string, options?: CallOptions) =>
     read(AptSourcesReply, api(options).nodes.$(node).apt.repositories.$get()),

@@ -59,6 +59,10 @@ export const CertificatesReply = z.array(
     .transform(({ filename, notafter }) => ({ filename, expiresAtSeconds: notafter })),
 )
 
+export const AuthorityFingerprintReply: z.ZodType<string | undefined> = z
+  .array(z.object({ filename: z.string().optional(), fingerprint: z.string().optional() }))
+  .transform((certificates) => certificates.find(({ filename }) => filename === 'pve-root-ca.pem')?.fingerprint)
+
 /** `acme` can also name only the account. */
 export const UsesAcmeReply: z.ZodType<boolean> = z
   .record(z.string(), z.unknown())

@@ -27,7 +27,7 @@ beforeEach(async () => {
     password,
     tls: { fingerprints: [certificate.fingerprint] },
   }))
-  root = openRoot({ clusters: [], hosts })
+  root = openRoot({ clusters: [], hosts }, new Map(), { get: () => harness.proxmox }, 'main')
 
   // The third host has no address in the second network.
   for (const [i, node] of sim.cluster.nodes.slice(0, 2).entries()) {

@@ -51,7 +51,12 @@ async function openSite() {
     tls: { fingerprints: [certificate.fingerprint] },
   }))
   const cluster = { name: 'main', endpoints: harness.sim.endpoints, tls: hosts[0]!.tls }
-  const root = openRoot({ hosts, clusters: [cluster] } as unknown as Config)
+  const root = openRoot(
+    { hosts, clusters: [cluster] } as unknown as Config,
+    new Map(),
+    { get: () => harness.proxmox },
+    'main',
+  )
   const host = (name: string): SimNode => nodes.find((node) => node.name === name)!
   const run = (name: string, by: RootAccess = root, more: object = {}) => {
     const job = { id: 'j-1', worker: 'cluster-join', payload: { host: name, lose: true }, node: 'pve1', since: 0 }

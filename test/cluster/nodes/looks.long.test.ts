@@ -43,7 +43,8 @@ function openMeasurer() {
     // Another host has its address now.
     { name: 'pve8', endpoint: sim.endpoints[1]!, password, tls: tls(1) },
   ]
-  return createHostMeasurer(openRoot({ clusters: [], hosts }), { get: () => cluster })
+  const clients = { get: () => cluster }
+  return createHostMeasurer(openRoot({ clusters: [], hosts }, new Map(), clients, 'main'), clients)
 }
 
 test('hosts are measured with their clocks; for the others the reason is known', async () => {

@@ -23,10 +23,10 @@ function startRoot(changes: Record<string, Partial<Config['hosts'][number]>> = {
   const [first] = hosts
   const cluster = { name: 'main', endpoints: [first!.endpoint], tls: first!.tls, root: { password: first!.password } }
   const config = { clusters: [cluster], hosts: hosts.map((host) => ({ ...host, ...changes[host.name] })) }
-  return openRoot(config as unknown as Config, new Map(), createClusters([client]))
+  return openRoot(config as unknown as Config, new Map(), createClusters([client]), 'main')
 }
 
-const check = (root: RootAccess, ...nodes: string[]) => createRootChecker(root, createClusters([client]))('main', nodes)
+const check = (root: RootAccess, ...nodes: string[]) => createRootChecker(root)('main', nodes)
 
 beforeAll(async () => {
   harness = await CommandHarness.open({ scenario: 'empty', speed: 200 })

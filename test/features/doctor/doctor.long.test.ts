@@ -250,6 +250,7 @@ describe('what a process does not hold itself, others report', () => {
       tls: { ca: sim.ca },
     })
     const reports = reportRights({
+      nodes: new Map(),
       config,
       board: board(),
       writers: { get: () => writer },
