@@ -40,6 +40,8 @@ export async function startWorkerProcess(options: {
   key: Buffer
   membership: Membership
   clock: PollerClock
+  /** See `RunPorts.tempo`. */
+  tempo?: number | undefined
   /** Called for everything that a job stores for good. `store` does it, and may never be called. */
   storing<T>(what: string, store: () => Promise<T>): Promise<T>
   onFault(error: unknown): void
@@ -87,6 +89,7 @@ export async function startWorkerProcess(options: {
     ports: {
       ...runtime,
       audit: audit.log.append,
+      tempo: options.tempo,
       secrets: openSecrets(runtime, queueRedis),
       root: openRoot(config, runtime.nodes, writers, writers.names[0]!),
       access,
