@@ -5,6 +5,7 @@ import { act, answer, type CommandWords, defineCommand, type PlanContext } from 
 import { Refused } from '../src/core/errors.ts'
 import type { Language } from '../src/core/language.ts'
 import { commandButton, optionalField } from '../src/core/message.ts'
+import { nameClusterInTitle } from '../src/core/orders/name-cluster.ts'
 import { formatDuration, plainMoments } from '../src/core/time.ts'
 import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
 import { createReader } from '../src/features/incidents/cards/incident-lines.ts'
@@ -212,8 +213,10 @@ async function findSubject(context: Context): Promise<PageRequest['incident']> {
   if (id === undefined) return undefined
 
   const incident = await findIncident(context, id)
-  const writeTitle = (language: Language): string =>
-    plainMoments(incidentTitle(incident, createReader(services.words, services.access, { language, tz: asker.tz })))
+  const writeTitle = (language: Language): string => {
+    const reader = createReader(services.words, services.access, { language, tz: asker.tz })
+    return nameClusterInTitle(plainMoments(incidentTitle(incident, reader)), incident.cluster, services.clusterNames)
+  }
   return { id: incident.id, titles: { en: writeTitle('en'), es: writeTitle('es') } }
 }
 

@@ -58,6 +58,7 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
     incidents,
     oncall,
     posts,
+    clusterNames: runtime.config.clusters.map(({ name }) => name),
     accountsOf: (person) => reachOf(person).accounts,
     push: { queue: pushes, servicesOf: (person) => reachOf(person).services },
     readerOf,

@@ -4,6 +4,7 @@ import type { DispatchServices } from '../events.ts'
 import { type Bilingual, fill } from '../language.ts'
 import { commandButton, type Message, type Target } from '../message.ts'
 import type { Identity } from '../roles.ts'
+import { nameClusterInTitle } from './name-cluster.ts'
 import type { Order, OrderedJob } from './order.ts'
 import { placeOf } from './rights.ts'
 import { formatDueTime } from './schedule.ts'
@@ -58,7 +59,7 @@ export interface ApprovalCard {
 export async function notifyApprovers(
   cards: readonly ApprovalCard[],
   planHash: string,
-  { access, catalogue, channels, outbox }: DispatchServices,
+  { access, catalogue, channels, clusterNames, outbox }: DispatchServices,
 ): Promise<void> {
   // The requester may have asked in a direct message, which no approver sees, so configured channels come first.
   const isConfigured = ({ order }: ApprovalCard): boolean => channels.posts(order.cluster).includes(order.target)
@@ -76,7 +77,8 @@ export async function notifyApprovers(
     }
 
     const asker = describeRequest(order).by
-    const message: Message = { title: fill(texts[order.language].approve, { asker, title }), state: 'info' }
+    const request = fill(texts[order.language].approve, { asker, title })
+    const message: Message = { title: nameClusterInTitle(request, order.cluster, clusterNames), state: 'info' }
     await notify(order, { reason: `approve-${planHash}`, people, message }, outbox)
   }
 }

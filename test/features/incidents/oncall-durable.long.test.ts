@@ -114,6 +114,18 @@ class OncallInstallation extends Installation {
 }
 
 describe('notifying people', () => {
+  test('with several clusters, the title of a direct message names its own', async () => {
+    const installation = new OncallInstallation()
+    await installation.openIncident()
+    await installation
+      .process()
+      .notifier({ clusterNames: ['main', 'test'] })
+      .notify()
+
+    const key = (await installation.cardKeys()).find((one) => one.endsWith('slack.UANA'))
+    expect((await installation.cards.get(key!))?.message.title).toMatch(/^main: Node pve1 offline/)
+  })
+
   test('the second person is notified after the configured time, and nobody after an acknowledgement; the card shows who was notified', async () => {
     const installation = new OncallInstallation()
     const { incidents, notifier } = installation.process()

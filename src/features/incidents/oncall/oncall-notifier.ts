@@ -1,5 +1,6 @@
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import { fill } from '../../../core/language.ts'
+import { nameClusterInTitle } from '../../../core/orders/name-cluster.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { CardStore } from '../../../engine/messaging/outbox.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
@@ -22,6 +23,8 @@ interface Options {
   oncall: Oncall
   outbox: Outbox
   cards: CardStore
+  /** With several, each notification names its cluster. */
+  clusterNames?: readonly string[]
   /** A person's accounts, in the order in which to try them. A person who cannot be reached has none. */
   accountsOf(person: string): readonly Identity[]
   /** Without it, people get only direct messages. */
@@ -121,9 +124,10 @@ export class OncallNotifier {
   }
 
   async #putMessage({ key, person, identity }: PageCard, incident: Incident): Promise<void> {
-    const { readerOf, outbox } = this.#options
+    const { readerOf, outbox, clusterNames = [] } = this.#options
     const reader = await readerOf(person, identity)
-    const message = incidentCard(incident, reader)
+    const card = incidentCard(incident, reader)
+    const message = { ...card, title: nameClusterInTitle(card.title, incident.cluster, clusterNames) }
     await outbox.put({ key, target: identity, message, order: incident.version, language: reader.language })
   }
 
@@ -155,10 +159,11 @@ export class OncallNotifier {
   }
 
   async #notifyChannels(page: string, incident: Incident): Promise<void> {
-    const { posts, outbox } = this.#options
+    const { posts, outbox, clusterNames = [] } = this.#options
     const state = incident.severity === 'critical' ? 'failed' : 'warning'
     for (const { target, reader } of posts(incident.cluster)) {
-      const title = fill(reader.words.incidents.unanswered, { title: incidentTitle(incident, reader) })
+      const reminder = fill(reader.words.incidents.unanswered, { title: incidentTitle(incident, reader) })
+      const title = nameClusterInTitle(reminder, incident.cluster, clusterNames)
       const message = { title, state, incident: incident.id } as const
       await outbox.put({ key: toMessageKey(page, target), target, message, order: 0 })
     }
