@@ -6,7 +6,7 @@ import { readTokenRights, type TokenLook } from '../cluster/access/rights.ts'
 import { listOwnHosts } from '../cluster/nodes/ownership.ts'
 import { type Config, type Env, type Environment, lookAtKey } from '../config.ts'
 import type { Catalogue } from '../core/catalogue.ts'
-import { observe } from '../core/evidence/observed.ts'
+import { bestEffort, observe } from '../core/evidence/observed.ts'
 import type { ProxmoxAccessPort } from '../core/ports.ts'
 import type { Redis } from '../engine/store/redis.ts'
 import { lookAtRedis } from '../engine/store/redis-look.ts'
@@ -42,8 +42,8 @@ export const network: Network = {
   own: () =>
     Object.values(networkInterfaces()).flatMap((all) => (all ?? []).map(({ address }) => address.toLowerCase())),
   resolve: async (host) => {
-    const found = await lookup(host, { all: true }).catch(() => [])
-    return found.map(({ address }) => address.toLowerCase())
+    const found = await bestEffort(lookup(host, { all: true }), 'a machine without an address is shown as unknown')
+    return (found ?? []).map(({ address }) => address.toLowerCase())
   },
 }
 
@@ -67,6 +67,7 @@ export function openDoctor(parts: {
     installation: () => lookAtInstallation(config, environment, { isBot: true }),
     redis: { at: environment.redis, look: () => lookAtRedis(parts.redis) },
     clusters,
+    entries: config,
     chat,
     validateCards: slackCardValidator(config),
     ...networkOf(environment),
@@ -115,7 +116,7 @@ export function watchCluster(
       const client = kind === 'access' ? undefined : ownClients[kind]
       if (client) return readTokenRights(client, codeOf, signal)
       if (kind === 'read' || !board) return 'none'
-      return (await board.read<TokenLook>(name, kind).catch(() => undefined)) ?? 'nobody'
+      return (await bestEffort(board.read<TokenLook>(name, kind), 'a missing report is shown as unknown')) ?? 'nobody'
     },
     hasRoot: async () => (await board?.read(name, 'root')) !== undefined,
     ups: async () => ({ reading: await readUpsOf(cluster), rule: cluster.ups?.shutdown }),

@@ -1,4 +1,5 @@
 import { listAbsentNodes } from '../core/evidence/node-liveness.ts'
+import { observe } from '../core/evidence/observed.ts'
 import type { Client } from './api.ts'
 import type { Endpoints } from './http/endpoints.ts'
 import type { RequestOptions } from './http/engine.ts'
@@ -39,8 +40,8 @@ export function nodeReads(
    * end. The HA status is current, also in a cluster that does not use HA. Undefined if it cannot be read.
    */
   async function readCurrentQuorum(options: RequestOptions): Promise<boolean | undefined> {
-    const entries = await read(HaStatusReply, api(options).cluster.ha.status.current.$get()).catch(() => [])
-    return entries.find(({ type }) => type === 'quorum')?.quorate
+    const entries = await observe(read(HaStatusReply, api(options).cluster.ha.status.current.$get()))
+    return entries.isKnown ? entries.value.find(({ type }) => type === 'quorum')?.quorate : undefined
   }
 
   const askEach = (origins: readonly string[], options?: CallOptions) =>

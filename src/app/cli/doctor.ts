@@ -78,6 +78,7 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
     },
     redis: { at: redisAddress, look: () => (redisError ? Promise.reject(redisError) : lookAtRedis(redis!)) },
     clusters,
+    entries: settings?.config,
     chat: chatLooks(settings?.config.chat ?? {}),
     validateCards: settings && slackCardValidator(settings.config),
     async keyFit() {
@@ -85,7 +86,7 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
 
       // Without a key the next start would create one, which opens stored data no better than a random one.
       const store = { redis, prefix: settings.config.redis.prefix, key: key ?? randomBytes(32) }
-      return checkKeyFit(store).catch(() => 'unknown' as const)
+      return checkKeyFit(store)
     },
     network,
     now: Date.now,

@@ -1,6 +1,7 @@
 import { type NodeFacts, notMeasured } from '../../cluster/nodes/node-check.ts'
 import { readClocks, readNodes } from '../../cluster/nodes/node-facts.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { HostMeasurements } from '../../core/services.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
@@ -21,15 +22,15 @@ export function createHostMeasurer(root: RootAccess, clusters: { get(name: strin
 
     try {
       const proxmox = clusters.get(cluster)
-      const [{ nodes }, ...measured] = await Promise.all([
-        proxmox.resources({ signal }).catch(() => ({ nodes: [] })),
+      const [resources, ...measured] = await Promise.all([
+        bestEffort(proxmox.resources({ signal }), 'a node whose clock was not read gets no offset'),
         ...withPassword.map((host, i) => measure(host, clients[i]!, signal)),
       ])
 
       const onlineHosts = withPassword
         .map((node, i) => ({ node, proxmox: clients[i]! }))
         .filter((_, i) => measured[i]!.online)
-      const onlineNodes = nodes.filter(isUp).map(({ name }) => ({ node: name, proxmox }))
+      const onlineNodes = (resources?.nodes ?? []).filter(isUp).map(({ name }) => ({ node: name, proxmox }))
       const clocks = await readClocks([...onlineHosts, ...onlineNodes], signal)
 
       const withoutPassword = names.filter((host) => !withPassword.includes(host))
@@ -43,7 +44,7 @@ export function createHostMeasurer(root: RootAccess, clusters: { get(name: strin
 async function measure(host: string, client: ProxmoxRoot, signal: AbortSignal): Promise<NodeFacts> {
   try {
     // The read starts before the login has ended, since somebody waits for the answer. Both use the same login.
-    const reading = readNodes(client, undefined, signal).catch(() => undefined)
+    const reading = bestEffort(readNodes(client, undefined, signal), 'the host is then shown as not measured')
     if ((await client.logIn({ signal })) !== 'in') return notMeasured(host, 'no-login')
 
     const facts = await reading

@@ -2,6 +2,7 @@ import { type ArgFacts, describeArg, findArg } from '../args.ts'
 import { type Choice, choices } from '../cards/choices.ts'
 import { plain } from '../cards/plain.ts'
 import type { Entry } from '../catalogue.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import type { Language } from '../language.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import type { Services } from '../services.ts'
@@ -88,7 +89,8 @@ async function valuesOf(entry: Entry, name: string, facts: ArgFacts, sources: Va
 /** The hosts of the configuration that are not in the cluster yet. */
 async function listHosts({ lists, proxmox, cluster }: ValueSources): Promise<Choice[]> {
   if (!lists) return []
-  const members = (await proxmox?.resources().catch(() => undefined))?.nodes ?? []
+  const resources = proxmox && (await bestEffort(proxmox.resources(), 'completion then offers members too'))
+  const members = resources?.nodes ?? []
   return lists.hosts
     .filter((host) => host.cluster === undefined || host.cluster === cluster)
     .filter((host) => !members.some(({ name }) => name === host.name))

@@ -2,6 +2,7 @@
 import { held, type TokenLook, type TokenRights } from '../../cluster/access/rights.ts'
 import { hostOf } from '../../config/address.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { quoteForShell, shellLine } from '../../core/shell.ts'
 import type { CertificateLook } from '../../proxmox/http/certificate.ts'
 import type { ClusterStatus, Proxmox, Version } from '../../proxmox/port.ts'
@@ -65,7 +66,7 @@ async function versionCheck(ports: EndpointPorts, certificate: string, say: Say)
   try {
     const [version, status] = await Promise.all([
       proxmox.version({ signal }),
-      proxmox.clusterStatus({ signal }).catch(() => undefined),
+      bestEffort(proxmox.clusterStatus({ signal }), 'it only adds the name of the node'),
     ])
     const name = status?.members.find(({ local }) => local)?.name
     const values = { node: name === undefined ? '' : `${name}: `, version: version.version, certificate }
@@ -91,6 +92,7 @@ export function quorumCheck(status: ClusterStatus | Error, say: Say): Found {
   if (status instanceof Error) return result('unknown', what, say('unknown', { why: reason(status) }))
 
   const { cluster, members } = status
+  if (members.length === 0) return result('unknown', what, say('noNodes'))
   if (!cluster) return result('pass', what, say('lone'))
 
   const count = members.length

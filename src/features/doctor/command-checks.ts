@@ -19,6 +19,14 @@ export function commandChecks(catalogue: Catalogue, looks: Looks, say: Say): Fou
   return entries.map((entry) => commandCheck(entry, catalogue, looks, say))
 }
 
+/** Privileges were renamed in Proxmox VE 9. Without the version, only a verdict that holds before and after stands. */
+export function commandChecksWithoutVersion(catalogue: Catalogue, looks: Omit<Looks, 'major'>, say: Say): Found[] {
+  const older = commandChecks(catalogue, { ...looks, major: 8 }, say)
+  return commandChecks(catalogue, { ...looks, major: 9 }, say).map((check, i) =>
+    check.verdict === older[i]?.verdict ? check : result('unknown', check.what, say('commandNoVersion')),
+  )
+}
+
 const tokenKinds: readonly TokenKind[] = ['read', 'act', 'access']
 const worstFirst = ['fail', 'warn', 'unknown'] as const
 

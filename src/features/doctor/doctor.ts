@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import type { Fault } from '../../config/faults.ts'
 import type { Catalogue } from '../../core/catalogue.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { observe, unobserved } from '../../core/evidence/observed.ts'
 import type { Language } from '../../core/language.ts'
 import { needsOf, type TokenKind } from '../../core/needs.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
@@ -19,7 +20,8 @@ import {
   rootCheck,
   tokenCheck,
 } from './cluster-checks.ts'
-import { commandChecks } from './command-checks.ts'
+import { commandChecks, commandChecksWithoutVersion } from './command-checks.ts'
+import { type ConfiguredEntries, entryChecks } from './entry-checks.ts'
 import { faultChecks, type InstallationLook, installationChecks, keyFitChecks } from './installation-checks.ts'
 import { isRedisLocal, type Locations, locationChecks, ownServicesAt, type Site } from './location-checks.ts'
 import type { Check, Doctor } from './port.ts'
@@ -46,6 +48,7 @@ export interface DoctorPorts extends Locations {
   installation(): InstallationLook | { faults: readonly Fault[] }
   redis: Locations['redis'] & { look(): Promise<RedisLook> }
   clusters: readonly WatchedCluster[]
+  entries?: ConfiguredEntries | undefined
   chat: ChatLooks
   /** Absent without Slack. */
   validateCards?: ValidateCards | undefined
@@ -64,11 +67,12 @@ export function createDoctor(ports: DoctorPorts): Doctor {
       const wanted = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
 
       const isLocal = await isRedisLocal(ports)
-      const [keyFit, redis, chat, cards, examined] = await Promise.all([
-        ports.keyFit?.(),
+      const [keyFit, redis, chat, cards, entries, examined] = await Promise.all([
+        ports.keyFit?.().catch(asError),
         redisChecks(ports.redis.at, isLocal, ports.redis.look, say),
         chatChecks(ports.chat, say),
         cardChecks(ports.validateCards, say),
+        entryChecks(ports.entries, ports.clusters, signal, say),
         Promise.all(wanted.map((cluster) => examineCluster(cluster, { ...ports, signal, language }, say))),
       ])
 
@@ -77,7 +81,7 @@ export function createDoctor(ports: DoctorPorts): Doctor {
         'faults' in look ? faultChecks(look.faults, say) : installationChecks(look, { isRedisLocal: isLocal }, say)
       const sites = examined.map(({ site }) => site)
       return [
-        ...placed({ area: 'installation' }, installation),
+        ...placed({ area: 'installation' }, [...installation, ...entries]),
         ...placed({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', say)]),
         ...placed({ area: 'installation' }, await locationChecks(ports, sites, say)),
         ...placed({ area: 'chat' }, [...chat, ...cards]),
@@ -99,13 +103,13 @@ async function examineCluster(
   say: Say,
 ): Promise<{ checks: Check[]; site: Site }> {
   const { read, name, isPinned } = cluster
-  const [status, version, readLook, actLook, accessLook, hasRoot, ups, endpoints] = await Promise.all([
+  const [status, version, readLook, actLook, accessLook, rootReport, ups, endpoints] = await Promise.all([
     read ? read.clusterStatus({ signal }).catch(asError) : new Error(say('noReading')),
-    read?.version({ signal }).catch(() => undefined),
+    read ? observe(read.version({ signal })) : unobserved('no-answer'),
     cluster.rights('read', signal),
     cluster.rights('act', signal),
     cluster.rights('access', signal),
-    cluster.hasRoot().catch(() => false),
+    observe(cluster.hasRoot()),
     cluster.ups(),
     Promise.all(
       cluster.endpoints.map((endpoint) => {
@@ -116,6 +120,7 @@ async function examineCluster(
   ])
 
   const members = status instanceof Error ? [] : status.members
+  const hasRoot = rootReport.isKnown && rootReport.value
   const online = listUpNodes(members)
 
   const clusterChecks = [...endpoints, quorumCheck(status, say)]
@@ -124,12 +129,16 @@ async function examineCluster(
   if (hasRoot || needsRoot(catalogue)) clusterChecks.push(rootCheck({ hasRoot }, say))
   clusterChecks.push(...upsChecks(ups, language))
 
-  const looks = { read: readLook, act: actLook, access: accessLook, root: hasRoot, major: version?.major ?? 9 }
+  const looks = { read: readLook, act: actLook, access: accessLook, root: hasRoot }
+  const commands = version.isKnown
+    ? commandChecks(catalogue, { ...looks, major: version.value.major }, say)
+    : commandChecksWithoutVersion(catalogue, looks, say)
   const checks = [
     ...placed({ area: 'cluster', cluster: name }, clusterChecks),
-    ...placed({ area: 'command', cluster: name }, commandChecks(catalogue, looks, say)),
+    ...placed({ area: 'command', cluster: name }, commands),
   ]
-  return { checks, site: { cluster: name, nodes: await nodeAddresses(cluster, members, network) } }
+  const nodes = await nodeAddresses(cluster, members, network)
+  return { checks, site: { cluster: name, nodes, isPartial: members.length === 0 } }
 }
 
 const needsRoot = (catalogue: Catalogue): boolean =>

@@ -4,7 +4,7 @@ import type { lookAtKey } from '../../config/key.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
 import { type OncallLook, oncallChecks } from './oncall-checks.ts'
-import { type Found, result, type Say } from './say.ts'
+import { type Found, reason, result, type Say } from './say.ts'
 
 /** Facts about this machine. */
 export interface InstallationLook {
@@ -81,7 +81,8 @@ function alertChannelCheck(clustersWithoutChannel: readonly string[], say: Say):
 }
 
 /** Whether the key opens what Redis holds. `unknown`: Redis or the configuration cannot be read, which other checks report. */
-export function keyFitChecks(fit: KeyFit | 'unknown', say: Say): Found[] {
+export function keyFitChecks(fit: KeyFit | 'unknown' | Error, say: Say): Found[] {
+  if (fit instanceof Error) return [result('unknown', say('storedData'), say('unknown', { why: reason(fit) }))]
   if (fit === 'unknown') return []
   if (fit === 'other-key') return [result('fail', say('storedData'), say('keyOther'), say('keyRestore'))]
   return [result('pass', say('storedData'), say(fit === 'fits' ? 'keyFits' : 'noData'))]

@@ -21,6 +21,8 @@ export interface Locations {
 export interface Site {
   cluster: string
   nodes: Addresses
+  /** Its members could not be read, so only the addresses of its endpoints are known. */
+  isPartial?: boolean
 }
 
 async function redisAddresses({ redis: { at }, network }: Locations): Promise<Addresses> {
@@ -69,6 +71,7 @@ function locationCheck(what: string, addresses: Addresses, sites: readonly Site[
     return result('warn', what, say('locationWarn', { address, cluster }), say('locationMove', { cluster }))
   }
 
-  if (known.length < sites.length || addresses.length === 0) return result('unknown', what, say('locationUnknown'))
+  const lacksNodes = known.length < sites.length || sites.some(({ isPartial }) => isPartial)
+  if (lacksNodes || addresses.length === 0) return result('unknown', what, say('locationUnknown'))
   return result('pass', what, say('locationPass'))
 }

@@ -145,6 +145,11 @@ const en = {
     '# If it was deleted or its secret is lost: pveum user token remove {user} {name}; pveum user token add {user} {name} --privsep {privsep}; then update the secret for quorum.yaml',
   tokenLow: '{token} is valid, but lacks: {missing}',
   giveSecret: '# Add the variable that quorum.yaml names to quorum.env, or run: quorum setup',
+  entryAmbiguous: 'names no cluster, and is not used, because several have this name: {clusters}',
+  entryUnknown: 'unknown: it names no cluster, and the names in {clusters} could not be read',
+  entryFix: '# Write whose it is in quorum.yaml, with one of these lines, and restart Quorum:',
+  commandNoVersion: 'unknown: its privileges depend on the version of Proxmox VE, which could not be read',
+  noNodes: 'unknown: Proxmox lists no node',
   rootPass: 'a worker with --root has reported',
   rootUnknown: 'unknown: no worker with --root has reported in the last minutes',
 
@@ -314,6 +319,11 @@ export const words = {
       '# Si se borró o se perdió su secreto: pveum user token remove {user} {name}; pveum user token add {user} {name} --privsep {privsep}; luego actualiza el secreto para quorum.yaml',
     tokenLow: '{token} es válido, pero le falta: {missing}',
     giveSecret: '# Agrega a quorum.env la variable que indica quorum.yaml, o ejecuta: quorum setup',
+    entryAmbiguous: 'no indica su clúster y no se usa, porque varios tienen este nombre: {clusters}',
+    entryUnknown: 'desconocido: no indica su clúster, y no se pudieron leer los nombres de {clusters}',
+    entryFix: '# Escribe de cuál es en quorum.yaml, con una de estas líneas, y reinicia Quorum:',
+    commandNoVersion: 'desconocido: sus privilegios dependen de la versión de Proxmox VE, que no se pudo leer',
+    noNodes: 'desconocido: Proxmox no muestra ningún nodo',
     rootPass: 'un worker con --root ha informado',
     rootUnknown: 'desconocido: ningún worker con --root ha informado en los últimos minutos',
 

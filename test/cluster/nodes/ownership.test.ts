@@ -9,6 +9,8 @@ import { openRoot } from '../../../src/app/worker/root.ts'
 import { createScope } from '../../../src/cluster/nodes/ownership.ts'
 import { logInAsRoot } from '../../../src/cluster/nodes/root-login.ts'
 import { type Config, loadConfig } from '../../../src/config.ts'
+import { entryChecks } from '../../../src/features/doctor/entry-checks.ts'
+import { speaker } from '../../../src/features/doctor/say.ts'
 import { openDevices } from '../../../src/features/drills/devices.ts'
 import type { DrillServices } from '../../../src/features/drills/drills.ts'
 import { openProbes } from '../../../src/features/drills/probes.ts'
@@ -156,4 +158,24 @@ test('an entry of an unknown cluster, or a host twice in one cluster, is a fault
   expect(() => configure({ power: { 'tset/pve1': { mac: '02:00:00:00:00:01' } } })).toThrow(/names a cluster/)
   expect(() => configure({ hosts: [pve1Of(sims.main, 'tset')] })).toThrow(/names a cluster/)
   expect(() => configure({ hosts: [pve1Of(sims.main, 'main'), pve1Of(sims.test, 'main')] })).toThrow(/another host/)
+})
+
+test('doctor fails an ambiguous entry, and does not pass one that it cannot judge', async () => {
+  const device = { mac: '02:00:00:00:00:01' }
+  const config = configure({
+    hosts: [pve1Of(sims.main)],
+    power: { 'main/pve1': device, pve2: device, pve9: device },
+    probes: { 'vm:100': { tcp: '192.0.2.1:80' } },
+  })
+  const examine = async (read: Proxmox | undefined) => {
+    const clusters = [
+      { name: 'main', read: clients.get('main') },
+      { name: 'test', read },
+    ]
+    const checks = await entryChecks(config, clusters, new AbortController().signal, speaker('en'))
+    return checks.map(({ what, verdict }) => `${what} ${verdict}`)
+  }
+
+  expect(await examine(clients.get('test'))).toEqual(['hosts: pve1 fail', 'power: pve2 fail', 'probes: vm:100 fail'])
+  expect(await examine(undefined)).toEqual(['hosts: pve1 unknown', 'power: pve2 unknown', 'probes: vm:100 unknown'])
 })

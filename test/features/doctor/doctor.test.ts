@@ -2,6 +2,8 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 
+import { locationChecks } from '../../../src/features/doctor/location-checks.ts'
+import { speaker } from '../../../src/features/doctor/say.ts'
 import {
   catalogue,
   commandsThat,
@@ -54,4 +56,10 @@ const path = new URL('../../../docs/reference/least-privilege.md', import.meta.u
 test('the least-privilege script of docs/ is the one that the commands ask for, in both languages', () => {
   const script = privilegeScript(catalogue).join('\n')
   expect(readFileSync(path, 'utf8').split(script)).toHaveLength(3)
+})
+
+test('where Quorum runs is unknown while the members of a cluster cannot be read', async () => {
+  const locations = { redis: { at: undefined }, network: { own: () => ['192.0.2.2'], resolve: async () => [] } }
+  const site = { cluster: 'main', nodes: ['192.0.2.1'], isPartial: true }
+  expect(await locationChecks(locations, [site], speaker('en'))).toMatchObject([{ verdict: 'unknown' }])
 })

@@ -1,0 +1,60 @@
+/** Finds the hosts, power devices and probes of quorum.yaml that name no cluster, although several have their name. */
+import { sidOf } from '../../cluster/guests/ha-state.ts'
+import { type Ambiguity, isSameName, writeEntryLine } from '../../cluster/nodes/ownership.ts'
+import { listEntries } from '../../config/entry-keys.ts'
+import type { Config } from '../../config.ts'
+import { mapObserved, type Observed, observe, unobserved } from '../../core/evidence/observed.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
+import { type Found, result, type Say } from './say.ts'
+
+export type ConfiguredEntries = Pick<Config, 'hosts' | 'power' | 'probes'>
+type Entry = Pick<Ambiguity, 'section' | 'name'>
+
+interface ClusterNames {
+  cluster: string
+  /** Its nodes and guests. */
+  names: Observed<string[]>
+}
+
+export async function entryChecks(
+  configured: ConfiguredEntries | undefined,
+  clusters: readonly { name: string; read: Proxmox | undefined }[],
+  signal: AbortSignal,
+  say: Say,
+): Promise<Found[]> {
+  const entries = configured ? listEntriesWithoutCluster(configured) : []
+  if (clusters.length < 2 || entries.length === 0) return []
+
+  const readings = await Promise.all(
+    clusters.map(async ({ name, read }) => ({ cluster: name, names: await readNames(read, signal) })),
+  )
+  return entries.flatMap((entry) => checkEntry(entry, readings, say))
+}
+
+function listEntriesWithoutCluster({ hosts, power, probes }: ConfiguredEntries): Entry[] {
+  const sections = { hosts, power: listEntries(power), probes: listEntries(probes) }
+  return (['hosts', 'power', 'probes'] as const).flatMap((section) =>
+    sections[section].filter(({ cluster }) => cluster === undefined).map(({ name }) => ({ section, name })),
+  )
+}
+
+async function readNames(proxmox: Proxmox | undefined, signal: AbortSignal): Promise<Observed<string[]>> {
+  if (!proxmox) return unobserved('no-answer')
+
+  const resources = await observe(proxmox.resources({ signal }))
+  return mapObserved(resources, ({ nodes, guests }) => [...nodes.map(({ name }) => name), ...guests.map(sidOf)])
+}
+
+function checkEntry(entry: Entry, readings: readonly ClusterNames[], say: Say): Found[] {
+  const hasName = ({ names }: ClusterNames) => names.isKnown && names.value.some((name) => isSameName(name, entry.name))
+  const holders = readings.filter(hasName).map(({ cluster }) => cluster)
+  const unread = readings.filter(({ names }) => !names.isKnown).map(({ cluster }) => cluster)
+  const candidates = [...holders, ...unread]
+  if (candidates.length < 2) return []
+
+  const what = `${entry.section}: ${entry.name}`
+  const next = [say('entryFix'), ...candidates.map((cluster) => `# ${writeEntryLine(entry, cluster)}`)]
+  if (holders.length > 1)
+    return [result('fail', what, say('entryAmbiguous', { clusters: holders.join(', ') }), ...next)]
+  return [result('unknown', what, say('entryUnknown', { clusters: unread.join(', ') }), ...next)]
+}
