@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { Redis } from './redis.ts'
 
 /** Formats 1 and 2 have no mark. docs/guide/upgrading.md says what each format changed. */
-export const currentFormat = 3
+export const currentFormat = 4
 
 export const formatKey = (prefix: string): string => `${prefix}:format`
 

@@ -35,6 +35,8 @@ export async function openStore(store: StoreOptions): Promise<void> {
       await writeMark(store, sealed, { format, hasAdopted: file.has('adopted') })
     } else if (mark.format === 1) {
       await migrateFormat1(store, file, sealed)
+    } else if (mark.format === 3) {
+      await migrateFormat3(store, mark, sealed)
     } else {
       return file.add(mark.hasAdopted ? 'adopted' : 'opened')
     }
@@ -84,4 +86,13 @@ async function migrateFormat1(store: StoreOptions, file: FormatFile, sealedMark:
   await audit.addMigration()
   if (wasAdopted) log.warn(formats, 'this data was migrated before, so its unsigned cards and job states stay ignored')
   log.info(formats, 'the stored data is migrated')
+}
+
+/**
+ * Every record of format 3 is valid in format 4. The higher mark keeps older releases away, which would misread newer records:
+ * one that knows no `at:` runs a job that is hours late without asking.
+ */
+async function migrateFormat3(store: StoreOptions, mark: FormatMark, sealedMark: string): Promise<void> {
+  const hasRaisedMark = await writeMark(store, sealedMark, { ...mark, format: 4 })
+  if (hasRaisedMark) store.log.info({ from: 3, to: 4 }, 'the stored data is migrated')
 }

@@ -7,6 +7,8 @@ import { readLine } from '../../../src/core/orders/read-order.ts'
 import { assignArguments, convertArguments } from '../../../src/core/parsing/parse.ts'
 import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { restoreBackup } from '../../../src/engine/store/backup.ts'
+import { readDataFiles } from '../../../src/engine/store/data-files.ts'
 import { checkKeyFit } from '../../../src/engine/store/key-fit.ts'
 import { openStore } from '../../../src/engine/store/open-store.ts'
 import { recordDefinitions, type UnreadableRecord } from '../../../src/engine/store/records.ts'
@@ -108,6 +110,32 @@ test('data of format 2 only gets the mark', async () => {
   expect(await contents()).toEqual({ ...before, 'quorum:format': expect.anything() })
 })
 
+const readMark = async () => store.seal.verify('format', '', await redis.get('quorum:format'))
+
+// The first is from 3ba1838, and the others are from da049b8a.
+test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(
+  'a restored backup of %s keeps its format until the next start, which changes only the mark',
+  async (fixture) => {
+    await load(fixture)
+    const backup = await openFixture(fixture)
+    await restoreBackup(store, { ...backup, keys: await readSnapshot(redis, prefix) })
+    const before = await contents()
+    expect(await readMark()).toEqual({ format: 3, hasAdopted: false })
+
+    await Promise.all([1, 2, 3].map(() => openStore({ ...store, redis: testRedis.connection() })))
+
+    expect(await readMark()).toEqual({ format: 4, hasAdopted: false })
+    expect(await contents()).toEqual({ ...before, 'quorum:format': expect.anything() })
+    expect(await readDataFiles(store.dataDir, prefix)).toEqual(backup.files)
+  },
+)
+
+test('format 4 remembers that the unsigned data of format 1 was adopted', async () => {
+  await redis.set('quorum:format', store.seal.wrap('format', '', { format: 3, hasAdopted: true }))
+  await openStore(store)
+  expect(await readMark()).toEqual({ format: 4, hasAdopted: true })
+})
+
 test('unsigned data grants nothing: no command on a button, no job, no approval', async () => {
   await plantCard({ actions: [{ id: 'retry', label: 'Retry', line: 'vm delete db1' }] })
   const [jobKey] = await redis.keys('quorum:run:*')
@@ -160,21 +188,24 @@ test('a damaged record is reported and kept, and all others are migrated', async
 })
 
 test('a newer format is refused, and nothing is changed', async () => {
-  await redis.set('quorum:format', store.seal.wrap('format', '', { format: 4 }))
+  await redis.set('quorum:format', store.seal.wrap('format', '', { format: 5 }))
   const before = await contents()
-  await expect(openStore(store)).rejects.toThrow(/format 4.*Install the newer version/)
+  await expect(openStore(store)).rejects.toThrow(/format 5.*Install the newer version/)
   expect(await contents()).toEqual(before)
 })
 
-test.each(['format-1', 'format-2'])('another key is refused for %s, and nothing is changed', async (fixture) => {
-  await load(fixture)
-  const key = randomBytes(32)
-  const before = await contents()
-  await expect(openStore({ ...store, key, seal: new Seal(key) })).rejects.toThrow('signed with another key')
-  expect(await contents()).toEqual(before)
-  expect(await checkKeyFit(store)).toBe('fits')
-  expect(await checkKeyFit({ redis, key, prefix: 'unused' })).toBe('no-data')
-})
+test.each(['format-1', 'format-2', 'format-3-team'])(
+  'another key is refused for %s, and nothing is changed',
+  async (fixture) => {
+    await load(fixture)
+    const key = randomBytes(32)
+    const before = await contents()
+    await expect(openStore({ ...store, key, seal: new Seal(key) })).rejects.toThrow('signed with another key')
+    expect(await contents()).toEqual(before)
+    expect(await checkKeyFit(store)).toBe('fits')
+    expect(await checkKeyFit({ redis, key, prefix: 'unused' })).toBe('no-data')
+  },
+)
 
 test('every kind of record that the source signs has a schema', () => {
   const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'))

@@ -1,16 +1,13 @@
 /** The records and jobs that format 3 added. upgrade.long.test.ts has those that every release wrote. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import type { Listed } from '../../fixtures/test-installation.ts'
-import { until } from '../../until.ts'
-import { classSettings, maintenanceLines } from './releases/history.ts'
+import { classSettings, dueInMinutes, maintenanceLines, scheduledLines } from './releases/history.ts'
 import { upgradeFrom } from './releases/installation.ts'
+import { askAsStudent, isUnderWay } from './releases/student.ts'
 
 type Upgraded = Awaited<ReturnType<typeof upgradeFrom>>
 
 const jobWithinMs = 120_000
-
-const isUnderWay = ({ state }: Message): boolean => state === 'queued' || state === 'running'
 
 /** Confirms and approves a card until its job has ended. A card asks again if today's version plans its order differently. */
 async function carryOut({ chat }: Upgraded, channel: string) {
@@ -43,17 +40,6 @@ describe('after an upgrade from format 3', () => {
   })
   afterAll(() => quorum.close())
 
-  /** Types a line as the student, and waits for its answer. */
-  async function askAsStudent(line: string): Promise<Message> {
-    const id = `c-${quorum.seal.name(await quorum.chat.say('ana', line, 'learn.ana'))}`
-    const answer = await until(async () => {
-      const reply = await fetch(`${quorum.chat.url}/api/messages?channel=learn.ana&user=ana`)
-      const { messages } = (await reply.json()) as { messages: Listed[] }
-      return messages.find((card) => card.id === id && !isUnderWay(card.message))
-    }, line)
-    return answer.message
-  }
-
   test('the drill is in the history, and its report has the measured downtime', async () => {
     expect(await quorum.ask('drill history')).toContain('pve3 power loss: 124 s')
     expect(JSON.parse(await quorum.ask('drill report'))).toMatchObject({
@@ -85,13 +71,13 @@ describe('after an upgrade from format 3', () => {
 
   test('a student has their lesson and their VM', async () => {
     expect(await quorum.ask('class progress')).toContain('["ana","1. Why converge"')
-    expect(await askAsStudent('vm start homework')).toMatchObject({ state: 'ok' })
+    expect(await askAsStudent(quorum, 'vm start homework')).toMatchObject({ state: 'ok' })
   })
 
   test.each(['status', 'health', 'ha status', 'storage list', 'node check pve1', 'node update', 'ceph setup'])(
     'the saved cluster of a student answers "%s"',
     async (line) => {
-      const answer = await askAsStudent(line)
+      const answer = await askAsStudent(quorum, line)
       expect(answer.error && answer.state === 'failed', JSON.stringify(answer)).toBeFalsy()
     },
   )
@@ -144,5 +130,72 @@ test('an update whose node was rebooting ends without a second reboot, and its g
   expect(end, JSON.stringify(end)).toMatchObject({ state: 'ok', title: 'Update finished. Nodes updated: 1' })
   expect(stoppedNodes).toEqual([])
   expect(cluster.nodes[2]!.processes.has(100)).toBe(true)
+  await expectWholeAuditTrail(quorum)
+})
+
+describe('after an upgrade from da049b8a', () => {
+  let quorum: Upgraded
+  beforeAll(async () => {
+    quorum = await upgradeFrom('format-3-team', { settings: classSettings, downtimeMs: dueInMinutes * 60_000 })
+  })
+  afterAll(() => quorum.close())
+
+  test.each(Object.entries(scheduledLines))(
+    'the job with at: in #%s runs without a new question',
+    async (channel, line) => {
+      // The old card only points to a new one, which has the job or its question.
+      const { message } = await quorum.chat.card(
+        (shown, { threadId }) => !threadId && !isUnderWay(shown) && shown.state !== 'info',
+        line,
+        channel,
+      )
+      expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok' })
+    },
+  )
+
+  test('a member of the team has their role and is on call', async () => {
+    expect(await quorum.ask('team list')).toMatch(/marta[^\]]*operator/)
+    expect(await quorum.ask('oncall who')).toContain('marta')
+    expect(await quorum.ask('oncall rotation')).toContain('17:00')
+  })
+
+  test('a page is acknowledged on its old card', async () => {
+    const { id, message } = await quorum.chat.card(({ title }) => title.includes('paging'), 'the page', 'marta')
+    await quorum.chat.click('marta', id, message.actions![0]!.id)
+    await quorum.chat.card(({ title }) => /acknowledged/i.test(title), 'the acknowledgement', 'page')
+  })
+
+  test('the incident of a dead guest ends when the new member starts it', async () => {
+    const { id, message } = await quorum.chat.card(
+      ({ event }, { threadId }) => !threadId && event?.kind === 'guest.died',
+      'the incident',
+      'alerts',
+    )
+    expect(message.state).toBe('warning')
+
+    await quorum.chat.say('marta', 'vm start mail', 'repair')
+    await quorum.chat.card(({ state }, card) => card.id === id && state === 'ok', 'its end', 'alerts')
+  })
+
+  test('a student has their grades and their cluster', async () => {
+    const recorded = await quorum.chat.card(({ table }) => table !== undefined, 'the earlier grades', 'grades')
+    expect(JSON.parse(await quorum.ask('class grades')).table.rows).toEqual(recorded.message.table!.rows)
+
+    const { table } = await askAsStudent(quorum, 'vm list')
+    expect(table?.rows.filter((row) => row.includes('running'))).toHaveLength(3)
+  })
+
+  test('nothing is reported as forged, lost or unreadable', () => expectWholeAuditTrail(quorum))
+})
+
+test('a cluster that da049b8a shut down on battery is started with its guests when the mains return', async () => {
+  const quorum = await upgradeFrom('format-3-outage', { hasUps: true })
+  onTestFinished(quorum.close)
+
+  const isEndOfStart = (shown: Message): boolean =>
+    shown.request?.line === 'cluster start' && !isUnderWay(shown) && shown.state !== 'waiting'
+  const { message } = await quorum.chat.card(isEndOfStart, 'the start', 'alerts', jobWithinMs)
+  expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok', request: { by: 'UPS' } })
+  expect(quorum.sim.cluster.nodes.flatMap(({ processes }) => [...processes.keys()]).sort()).toEqual([100, 102])
   await expectWholeAuditTrail(quorum)
 })

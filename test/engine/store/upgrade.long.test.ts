@@ -66,11 +66,13 @@ describe.each(['format-1', 'format-2', 'format-1-then-2', 'format-3'])('after an
     const { id, message } = await firstIncident()
     expect(await quorum.ask(`incident show ${message.incident}`)).toContain('the power supply is ordered')
     await quorum.chat.click('second', id, 'ack')
-    await quorum.chat.card(
+    const acknowledged = await quorum.chat.card(
       (shown, card) => card.id === id && /\bsecond\b/.test(JSON.stringify(shown)),
       'the acknowledgement',
       'alerts',
     )
+    expect(acknowledged.message.incidentState).toBe('acknowledged')
+    expect(acknowledged.message.fields?.find(({ name }) => name === 'Status')?.value).toMatch(/^acknowledged by/)
     await setPower(quorum.sim, 'pve3', 'on')
     await quorum.chat.card(({ state }, card) => card.id === id && state === 'ok', 'its end', 'alerts', 40_000)
   })

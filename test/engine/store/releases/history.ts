@@ -1,4 +1,5 @@
 /** What was done to the simulated cluster while a release ran, so that a test can bring a new one to the same state. */
+import { crashGuest } from '../../../../src/simulator/faults/guest-faults.ts'
 import { publishUpdates } from '../../../../src/simulator/model/packages.ts'
 import { nodeByName } from '../../../../src/simulator/model.ts'
 import type { RunningSim } from '../../../../src/simulator/sim.ts'
@@ -10,6 +11,7 @@ export type Change =
   | { atSeconds: number; restoredNode: string }
   | { atSeconds: number; outdatedNode: string }
   | { atSeconds: number; updatedNode: string }
+  | { atSeconds: number; crashedVmid: number }
 
 export interface ClusterHistory {
   startSeconds: number
@@ -46,6 +48,23 @@ export const maintenanceLines = {
   ceph: 'ceph setup disks:sdb',
 }
 
+/** Each is ordered with `at:`, for `dueInMinutes` later. */
+export const scheduledLines = {
+  delete: 'vm delete db1',
+  shutdown: 'vm shutdown web1',
+  migrate: 'vm migrate ha1 pve2',
+  create: 'vm create later node:pve1 storage:local-lvm disk:1G memory:512M',
+}
+export const dueInMinutes = 3
+
+/** Settings for a cluster that is shut down and started by its UPS. */
+export function upsSettings({ endpoints, readToken, token, fingerprints }: RunningSim, upsPort: number): object {
+  const ups = { address: `127.0.0.1:${upsPort}`, shutdown: { runtimeLeft: '10m', countdown: '1s', stableFor: '1s' } }
+  return {
+    clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls: { fingerprints }, ups }],
+  }
+}
+
 /** Settings for `worker --root`. */
 export function rootSettings({ endpoints, readToken, token, fingerprints, root }: RunningSim): object {
   const cluster = { name: 'main', endpoints, tokens: { read: readToken, act: token }, tls: { fingerprints }, root }
@@ -69,8 +88,11 @@ export async function replay(sim: RunningSim, { changes, endSeconds }: ClusterHi
     else if ('restoredNode' in change) await setPower(sim, change.restoredNode, 'on')
     else if ('outdatedNode' in change) publishUpdates(sim.cluster, nodeByName(sim.cluster, change.outdatedNode)!)
     else if ('updatedNode' in change) installUpdates(sim, change.updatedNode)
+    else if ('crashedVmid' in change) crashGuest(sim.cluster, change.crashedVmid)
     else {
-      const { status, reason } = await caller.call(change.method, change.path, change.params)
+      // A guest that the release created gets other random IDs here, and so another digest.
+      const { digest: _digest, ...params } = change.params
+      const { status, reason } = await caller.call(change.method, change.path, params)
       if (status !== 200) throw new Error(`${change.method} ${change.path}: ${reason}`)
     }
   }

@@ -9,13 +9,22 @@ import { restoreDataFiles } from '../../../../src/engine/store/data-files.ts'
 import { connectOnce } from '../../../../src/engine/store/redis.ts'
 import { Seal } from '../../../../src/engine/store/seal.ts'
 import { writeSnapshot } from '../../../../src/engine/store/snapshot.ts'
+import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { Chat, TestInstallation } from '../../../fixtures/test-installation.ts'
-import { type ClusterHistory, currentSettings, prefix, replay, rootSettings } from './history.ts'
+import { type ClusterHistory, currentSettings, prefix, replay, rootSettings, upsSettings } from './history.ts'
 
-const downtimeMs = 60_000
+const usualDowntimeMs = 60_000
 
-/** Reads what a release stored, and sets the date to a minute after it stopped. */
-export async function openFixture(name: string) {
+interface UpgradeOptions {
+  hasRootWorker?: boolean
+  /** The UPS has mains power again. */
+  hasUps?: boolean
+  settings?: object
+  downtimeMs?: number
+}
+
+/** Reads what a release stored, and sets the date to `downtimeMs` after it stopped. */
+export async function openFixture(name: string, downtimeMs = usualDowntimeMs) {
   const backup = await readBackupFile(`test/engine/store/releases/${name}.jsonl.gz`)
   const offsetMs = Date.parse(backup.createdAt) + downtimeMs - performance.now()
   vi.spyOn(Date, 'now').mockImplementation(() => Math.round(offsetMs + performance.now()))
@@ -24,7 +33,10 @@ export async function openFixture(name: string) {
 }
 
 /** Starts today's bot and worker on the data of a release, with the cluster as that release left it. */
-export async function upgradeFrom(name: string, { hasRootWorker = false, settings = {} } = {}) {
+export async function upgradeFrom(
+  name: string,
+  { hasRootWorker = false, hasUps = false, settings = {}, downtimeMs }: UpgradeOptions = {},
+) {
   const history: ClusterHistory = JSON.parse(await readFile(`test/engine/store/releases/${name}.json`, 'utf8'))
   const origin = vi
     .spyOn(performance, 'timeOrigin', 'get')
@@ -33,9 +45,11 @@ export async function upgradeFrom(name: string, { hasRootWorker = false, setting
   origin.mockRestore()
   installation.isLab = true
   await replay(installation.sim, history)
-  const { key, seal, keys, files } = await openFixture(name)
+  const { key, seal, keys, files } = await openFixture(name, downtimeMs)
   const clusterSettings = hasRootWorker ? rootSettings(installation.sim) : {}
   const allSettings = { ...currentSettings, ...clusterSettings, ...settings }
+  const ups = hasUps ? await startUps(installation.sim.cluster, { pace: 'real' }) : undefined
+  if (ups) Object.assign(allSettings, upsSettings(installation.sim, ups.address.port))
   const env = { ...(await installation.environment(prefix, allSettings)), LOG_LEVEL: 'silent' }
   const environment = readEnvironment(env)
   const redis = await connectOnce(environment.redis!)
@@ -82,6 +96,7 @@ export async function upgradeFrom(name: string, { hasRootWorker = false, setting
     },
     async close(): Promise<void> {
       await Promise.all([bot.close(), worker.close()])
+      await ups?.close()
       redis.disconnect()
       await installation.close()
       vi.restoreAllMocks()

@@ -12,19 +12,25 @@ import { parseRedisUrl } from '../../../../src/config.ts'
 import { takeBackup } from '../../../../src/engine/store/backup.ts'
 import { writeBackupFile } from '../../../../src/engine/store/backup-file.ts'
 import { connectOnce } from '../../../../src/engine/store/redis.ts'
+import { crashGuest } from '../../../../src/simulator/faults/guest-faults.ts'
+import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { Chat, TestInstallation, until } from '../../../fixtures/test-installation.ts'
 import {
   type Change,
   classSettings,
   currentSettings,
+  dueInMinutes,
   maintenanceLines,
   prefix,
   queuedLines,
   replay,
   rootSettings,
+  scheduledLines,
   setPower,
   settings,
+  upsSettings,
 } from './history.ts'
+import { askAsStudent } from './student.ts'
 
 const [name = '', story = '', release = '', laterRelease] = process.argv.slice(2)
 const installation = await TestInstallation.start({ speed: 0 })
@@ -35,10 +41,12 @@ const redis = await connectOnce(parseRedisUrl(installation.redis.url))
 const startSeconds = clock.now()
 const children: (() => Promise<unknown>)[] = []
 const hasRootWorker = story === 'maintenance' || story === 'update'
+const ups = story === 'outage' ? await startUps(cluster, { pace: 'real' }) : undefined
 
 function chooseSettings(folder: string): object {
+  if (ups) return { ...currentSettings, ...upsSettings(installation.sim, ups.address.port) }
   if (hasRootWorker) return { ...currentSettings, ...rootSettings(installation.sim) }
-  if (story === 'records') return { ...currentSettings, ...classSettings }
+  if (story === 'records' || story === 'team') return { ...currentSettings, ...classSettings }
   const hasMonitoringListener = ['src/http', 'src/chat/http'].some((http) =>
     existsSync(join(folder, http, 'monitoring.ts')),
   )
@@ -200,6 +208,52 @@ async function update({ chat, killWorker }: Release): Promise<void> {
   changes.splice(reboot, 0, { atSeconds: changes[reboot]!.atSeconds, updatedNode: 'pve3' })
 }
 
+/** Leaves a team with a rotation, a page, the incident of a dead guest, a student's grades, and jobs with `at:`. */
+async function team({ chat, stopBot }: Release): Promise<void> {
+  await order(chat, 'member', 'team add web:marta operator', 'ok')
+  await order(chat, 'rotation', 'oncall rotation web:marta handoff:"fri 17:00"', 'ok')
+  await chat.say('admin', 'page marta the storage is full', 'page')
+  await chat.card(({ title }) => title.includes('paging'), 'the page', 'marta')
+  await order(chat, 'start', 'vm start web1', 'ok')
+  await order(chat, 'mail', 'vm create mail node:pve1 storage:local-lvm disk:1G memory:512M', 'ok')
+  await order(chat, 'onboot', 'vm set mail onboot:true', 'ok')
+  await order(chat, 'start-mail', 'vm start mail', 'ok')
+
+  const study = (line: string) => askAsStudent({ chat, seal: installation.seal }, line)
+  const lessonLines = ['learn start 1', 'vm start db1', 'vm migrate web1 pve2', 'learn check', 'learn answer b']
+  for (const line of lessonLines) await study(line)
+  const challenge = JSON.stringify(await study('learn challenge 1'))
+  const [, one, left, two, right] = /Move (\w+) to (\w+) and (\w+) to (\w+)/.exec(challenge)!
+  const [idleVmid] = (await study('vm list')).table!.rows.find((row) => row.includes('stopped'))!
+  const solution = [`vm migrate ${one} ${left}`, `vm migrate ${two} ${right}`, `vm start ${idleVmid}`]
+  for (const line of ['learn hint', ...solution, 'learn check', 'learn answer a']) await study(line)
+  await order(chat, 'grades', 'class grades', 'info')
+
+  const mailVmid = 103
+  changes.push({ atSeconds: clock.now(), crashedVmid: mailVmid })
+  crashGuest(cluster, mailVmid)
+  await chat.card(({ event }) => event?.kind === 'guest.died', 'the incident', 'alerts', 200_000)
+
+  for (const [channel, line] of Object.entries(scheduledLines)) {
+    await order(chat, channel, `${line} at:"in ${dueInMinutes} minutes"`, 'queued')
+  }
+  await stopBot()
+}
+
+/** Leaves a cluster that its UPS has shut down. */
+async function outage({ chat }: Release): Promise<void> {
+  await order(chat, 'start', 'vm start web1', 'ok')
+  clock.setSpeed(5)
+  ups!.change({ mains: 'off', runtimeSeconds: 550 })
+  await chat.card(
+    ({ request, state }) => request?.line === 'cluster shutdown' && state === 'ok',
+    'the shutdown',
+    'alerts',
+    200_000,
+  )
+  await until(() => cluster.nodes.every(({ power }) => power === 'off'), 'the last node')
+}
+
 /** Format 2 did not migrate: it fails the jobs of format 1, and writes its own records between the old ones. */
 async function runLaterRelease(folder: string): Promise<void> {
   await installation.expireLocks(prefix)
@@ -218,15 +272,15 @@ try {
     return params.name === 'unanswered' ? new Promise(() => {}) : reply
   }
   clock.setSpeed(1)
-  await { office, queue, drill, records, maintenance, update }[story]!(await startRelease(release))
+  await { office, queue, drill, records, maintenance, update, team, outage }[story]!(await startRelease(release))
   await killAll()
   if (laterRelease) await runLaterRelease(laterRelease)
   await killAll()
   const keyHex = (await installation.environment(prefix)).QUORUM_KEY!
   const backup = { ...(await takeBackup({ redis, prefix, dataDir: installation.folder })), keyHex }
-  await writeBackupFile(`test/store/releases/${name}.jsonl.gz`, backup, Buffer.from(keyHex, 'hex'))
+  await writeBackupFile(`test/engine/store/releases/${name}.jsonl.gz`, backup, Buffer.from(keyHex, 'hex'))
   await writeFile(
-    `test/store/releases/${name}.json`,
+    `test/engine/store/releases/${name}.json`,
     JSON.stringify({ startSeconds, endSeconds: clock.now(), changes }, null, 2),
   )
 } catch (error) {
@@ -234,6 +288,7 @@ try {
   throw error
 } finally {
   await killAll()
+  await ups?.close()
   redis.disconnect()
   await installation.close()
 }
