@@ -40,6 +40,8 @@ export interface Click {
   /** The `plan` of the button. */
   plan?: string
   values?: Record<string, string>
+  /** Nobody has clicked: the countdown of the question with this version has ended. */
+  countdown?: { version: number }
   locales: string[]
 }
 
@@ -84,6 +86,8 @@ export interface DispatchServices extends Services {
   observeChange?(order: Order, plan: ChangePlan): Promise<void>
   /** How many other people must approve a command of this class. */
   approvals(approvalClass: ApprovalClass): number
+  /** The commands whose confirmation is a countdown. Only the teachers of a class have any, so no real cluster changes by silence. */
+  countdowns?: { paths: readonly string[]; clickLater(click: Click, delayMs: number): Promise<void> }
   /** A requester whom nobody could approve may confirm again after this time. Absent: never. */
   soloMs?: number | undefined
   /** Translates an error of a client, such as the one for Proxmox. An error that it does not know is a bug in Quorum. */

@@ -2,7 +2,9 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import { Dispatch } from '../../core/dispatch.ts'
 import { Unavailable } from '../../core/errors.ts'
 import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
+import { isOutdatedCountdown } from '../../core/orders/countdown.ts'
 import { answerCardKey, readLocale, readLocaleForLine } from '../../core/orders/read-order.ts'
+import type { Inbox } from '../../engine/messaging/inbox.ts'
 import { conversationOf, isCourseChannel, isInOwnConversation } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import { expandReply } from '../../features/course/student-replies.ts'
@@ -21,13 +23,14 @@ export class ClassDispatch {
   readonly #registry: Registry
   readonly #teachers: Dispatch
 
-  constructor({ services }: Host, registry: Registry) {
+  constructor({ services }: Host, registry: Registry, inbox: Inbox) {
     this.#services = services
     this.#registry = registry
 
     // Results are best asked for in private, so these commands are taken outside the configured channels too.
     const channels = { ...services.channels, taken: () => undefined }
-    this.#teachers = new Dispatch({ ...services, channels, teaching: registry })
+    const countdowns = { paths: ['class cut'], clickLater: inbox.clickLater.bind(inbox) }
+    this.#teachers = new Dispatch({ ...services, channels, countdowns, teaching: registry })
   }
 
   async say(typed: TypedLine): Promise<void> {
@@ -63,6 +66,8 @@ export class ClassDispatch {
   async click(clicked: Click): Promise<void> {
     const { identity } = clicked
     const services = this.#services
+
+    if (await isOutdatedCountdown(clicked, services)) return
 
     const card = await services.outbox.find(clicked.card)
     if (card?.student === undefined) return this.#teachers.click(clicked)

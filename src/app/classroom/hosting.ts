@@ -1,6 +1,6 @@
 /** Of several bot processes, the one that holds a lease in Redis runs the class. */
 import { repeat } from '../../core/repeat.ts'
-import { startInbox } from '../../engine/messaging/inbox.ts'
+import { type Inbox, startInbox } from '../../engine/messaging/inbox.ts'
 import { takeover } from '../../engine/store/queues.ts'
 import { ClassDispatch } from './class-dispatch.ts'
 import type { Host } from './installation.ts'
@@ -18,7 +18,11 @@ const saveEveryMs = 10_000
 export const classPrefixOf = ({ runtime }: Host): string => `${runtime.prefix}:classroom`
 
 /** Runs the students' clusters while this process holds the lease, because a cluster lives in the memory of one process. */
-export async function hostClass(host: Host, registry: Registry): Promise<{ close(): Promise<void> }> {
+export async function hostClass(
+  host: Host,
+  registry: Registry,
+  classInbox: Inbox,
+): Promise<{ close(): Promise<void> }> {
   const { queueRedis: redis, requestRedis, seal, log, audit, process: holder } = host.runtime
   const { takeoverMs = takeover.lockDuration } = host.environment
   const prefix = classPrefixOf(host)
@@ -33,7 +37,7 @@ export async function hostClass(host: Host, registry: Registry): Promise<{ close
     if (!isHolder) return stopHosting()
 
     await registry.open()
-    inbox = startInbox({ ...inboxOptions, dispatch: new ClassDispatch(host, registry) })
+    inbox = startInbox({ ...inboxOptions, dispatch: new ClassDispatch(host, registry, classInbox) })
   }
 
   async function stopHosting(): Promise<void> {

@@ -39,7 +39,7 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   const dispatch = new Dispatch({ ...services, hasCourse: true })
   const registry = new Registry(host, runtime.config.classroom, membership)
   const classInbox = new Inbox(runtime.queueRedis, classPrefixOf(host), runtime.seal)
-  const hosting = await hostClass(host, registry)
+  const hosting = await hostClass(host, registry, classInbox)
 
   async function isPractice(speaker: Speaker): Promise<boolean> {
     if (isCourseChannel(speaker.target)) return true

@@ -8,6 +8,7 @@ import { fill } from '../language.ts'
 import type { Action, Message, Target } from '../message.ts'
 import type { Words } from '../ports.ts'
 import { moment } from '../time.ts'
+import { describeCountdown, startCountdown } from './countdown.ts'
 import { type ApprovalCard, notifyApprovers } from './notify.ts'
 import type { Order, PendingOrder } from './order.ts'
 import { planHash, planOrder } from './planning.ts'
@@ -48,7 +49,11 @@ export async function askToConfirm(
   const isDangerous = classes.some((approvalClass) => approvalClass !== 'endangers')
 
   const asker = describeRequest(order).by
-  const text = question?.text ?? fill(say.confirmText, { asker, minutes: minutesToDecide(services) })
+  const hasCountdown = services.countdowns?.paths.includes(order.path) && approvalsNeeded(order, plan, services) === 0
+  const usualText = hasCountdown
+    ? describeCountdown(pending)
+    : fill(say.confirmText, { asker, minutes: minutesToDecide(services) })
+  const text = question?.text ?? usualText
   const message: Message = {
     title: plan.title,
     state: 'waiting',
@@ -61,6 +66,7 @@ export async function askToConfirm(
   }
 
   await askOnCard(pending, message, services)
+  if (hasCountdown) await startCountdown(pending, services)
 }
 
 /** How many people besides the requester must approve: of several classes the strictest counts. */

@@ -124,9 +124,21 @@ async function confirmOrApprove(click: Click, asked: PendingOrder, services: Dis
     return askToConfirm(order, plan, services, { after: pending, isChanged: true })
   }
 
+  if (click.countdown) return endCountdown(pending, plan, services)
   if (click.action === 'approve') return approve(click, pending, plan, services)
   if (pending.kind === 'confirm') return confirm(click, pending, plan, services)
   await confirmAgain(click, pending, plan, services)
+}
+
+/** Nobody has confirmed, so neither the card nor the audit trail says so. */
+async function endCountdown(pending: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<void> {
+  const { order } = pending
+  // The configuration may have changed with a restart.
+  if (approvalsNeeded(order, plan, services) > 0) return askToConfirm(order, plan, services, { after: pending })
+
+  if (plan.kind === 'run') await startJob(order, plan, services)
+  else await actNow(order, plan, services)
+  await services.pendingOrders.remove(pending)
 }
 
 async function confirm(

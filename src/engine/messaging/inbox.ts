@@ -50,12 +50,16 @@ export class Inbox {
     await this.#add({ kind: 'clicked', event })
   }
 
-  async #add(event: Event): Promise<void> {
+  async clickLater(event: Click, delayMs: number): Promise<void> {
+    await this.#add({ kind: 'clicked', event }, delayMs)
+  }
+
+  async #add(event: Event, delayMs = 0): Promise<void> {
     burstGate.countEvent()
 
     const id = `i-${this.#seal.name(event.event.event)}`
     const entry: Entry = { ...(JSON.parse(replaceMomentMarks(JSON.stringify(event))) as Event), at: this.#now() }
-    await this.#queue.add(entry.kind, { sealed: this.#seal.wrap('inbox', id, entry) }, { jobId: id })
+    await this.#queue.add(entry.kind, { sealed: this.#seal.wrap('inbox', id, entry) }, { jobId: id, delay: delayMs })
   }
 
   async close(): Promise<void> {
