@@ -13,6 +13,7 @@ import type { Field } from '../message.ts'
 import { refuseUnlessItCanWait } from '../parsing/due-order.ts'
 import { convertArguments } from '../parsing/parse.ts'
 import type { ProxmoxPort, Words } from '../ports.ts'
+import { nameClusterInPlan } from './name-cluster.ts'
 import { noNode, type Order } from './order.ts'
 import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
 import { isBeforeDue } from './schedule.ts'
@@ -45,7 +46,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
       isForLater: isBeforeDue(order, services.now()),
       path,
       say: (key, values) => fill(words?.[key] ?? `{${key}}`, values),
-      services,
+      services: services.entriesOf && cluster !== '' ? { ...services, ...services.entriesOf(cluster) } : services,
       signal,
     })
   }
@@ -71,7 +72,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   await refuseUnlessItCanWait(order, plan, services)
 
   const viewpoint = client?.nodeReadWithoutQuorum?.(beganAtMs)
-  if (plan.kind !== 'answer' || viewpoint === undefined) return plan
+  if (plan.kind !== 'answer' || viewpoint === undefined) return nameClusterInPlan(plan, order, services)
   return { ...plan, answer: withViewpoint(plan.answer, viewpoint, services.words[language]) }
 }
 
