@@ -151,7 +151,7 @@ export default defineCommand({
     if (tokens.length === 0) return answer(allCommands(reader))
 
     const answerWith = (write: (extent: Extent) => Answer): Plan =>
-      wantsAll ? answer(write('whole')) : abridge(write('whole'), write('short'))
+      wantsAll ? answer(write('whole')) : abridge(write('for-programs'), write('short'))
 
     const typed = tokens.map(({ text }) => text.toLowerCase()).join(' ')
     const group = services.catalogue.groupNamed(typed)?.name

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
+import { withTextForPrograms } from '../../src/core/message.ts'
 import { incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
 import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
@@ -47,7 +48,7 @@ export default defineCommand({
       async act(once) {
         const action = { kind: 'note', by: asker.identity, once, text: args.text } as const
         await changeIncident(incident.id, action, { target: channel }, asker, services)
-        return { state: 'ok', title: say('done', { id: incident.id }), incident: incident.id }
+        return withTextForPrograms({ state: 'ok', title: say('done', { id: incident.id }), incident: incident.id })
       },
     })
   },

@@ -11,10 +11,11 @@ import {
 import { clockOffsets, readClocks, readNodes } from '../../src/cluster/nodes/node-facts.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
 import { verdictTones } from '../../src/core/cards/marks.ts'
-import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { fill } from '../../src/core/language.ts'
+import { type Message, withTextForPrograms } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort, Words } from '../../src/core/ports.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
@@ -81,13 +82,13 @@ export default defineCommand({
     const countFindings = (verdict: Verdict) => findings.filter((finding) => finding.verdict === verdict).length
     const counts = { fail: countFindings('fail'), warn: countFindings('warn'), unknown: countFindings('unknown') }
 
-    const card: Answer = {
+    const card: Message = {
       title: say(selectedNode === undefined ? 'title' : 'titleOne', { cluster, node: selectedNode, ...counts }),
       state: rateCounts(counts),
       table: tabulateTopics(findings, standaloneNames, services.words[asker.language]),
     }
     if (standaloneNames.length > 0) card.text = say('outside', { names: standaloneNames.join(', ') })
-    return answer(card)
+    return answer(withTextForPrograms(card))
   },
 })
 

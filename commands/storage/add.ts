@@ -21,6 +21,7 @@ import { answer, defineCommand, type Plan, run } from '../../src/core/command.ts
 import { Refused } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import type { Field } from '../../src/core/message.ts'
+import { withTextForPrograms } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Node, StorageConfig } from '../../src/proxmox/port.ts'
 import storageAdd from '../../workers/storage/storage-add.ts'
@@ -314,7 +315,7 @@ function answerForExisting(
 
   const differences = listDifferences(existing, params)
   if (differences.length > 0) throw new Refused('storage-differs', { ...values, differs: differences.join(' ') })
-  return answer({ title: say('there', values), state: 'ok' })
+  return answer(withTextForPrograms({ title: say('there', values), state: 'ok' }))
 }
 
 function warnOfLimits(

@@ -10,6 +10,7 @@ import { refuseUsedStorage } from '../../src/cluster/storage/storage-users.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { withTextForPrograms } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
 import storageUpdate from '../../workers/storage/storage-update.ts'
@@ -113,7 +114,8 @@ export default defineCommand({
     if (shared !== undefined && sharingSupport(type) !== 'possible') throw new Refused('shared-by-type', { type })
 
     const changed = changedSettings(current, wanted)
-    if (Object.keys(changed).length === 0) return answer({ title: say('same', { storage }), state: 'ok' })
+    if (Object.keys(changed).length === 0)
+      return answer(withTextForPrograms({ title: say('same', { storage }), state: 'ok' }))
     await refuseUsedStorage(proxmox, storage, { changes: changed, signal })
 
     const warnings: string[] = []

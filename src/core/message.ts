@@ -46,6 +46,12 @@ export function forPeople(message: Message): Message {
   return { ...rest, ...abridged }
 }
 
+/** For a card that had a `text` in an earlier release, and whose title now says it all. People do not see it twice. */
+export function withTextForPrograms(card: Message): Message {
+  if (card.text !== undefined) return card
+  return { ...card, text: card.title, abridged: rewriteParts(card, (text) => text) }
+}
+
 /** Changes the text, the value of each field and each cell of the table. */
 export function rewriteParts({ text, fields, table }: Abridged, rewrite: (text: string) => string): Abridged {
   const parts: Abridged = {}

@@ -31,21 +31,23 @@ export function aboutCommand(entry: Entry, extent: Extent, reader: Reader): Answ
   const { command, path } = entry
   const words = services.words[language]
 
+  const isWhole = extent !== 'short'
   const all = listArguments(entry)
   const isMain = ({ name, required }: Argument): boolean => required || command.positionals?.includes(name) === true
   const mainFirst = all.toSorted((a, b) => Number(isMain(b)) - Number(isMain(a)))
-  const described = extent === 'whole' ? all : mainFirst.slice(0, shortArgumentCount)
+  const described = isWhole ? all : mainFirst.slice(0, shortArgumentCount)
   const others = all.filter((argument) => !described.includes(argument))
 
-  const examples = listExamples(entry, reader).slice(0, extent === 'whole' ? undefined : shortExampleCount)
+  const examples = listExamples(entry, reader).slice(0, isWhole ? undefined : shortExampleCount)
 
   const fields: Field[] = [
-    { name: words.say.usage, value: writeUsage(entry, extent === 'whole' ? all : all.filter(isMain), reader) },
+    { name: words.say.usage, value: writeUsage(entry, isWhole ? all : all.filter(isMain), reader) },
     ...rightsFields(entry, reader),
   ]
   if (takesAt(command)) fields.push({ name: say('later'), value: writeTimes(reader), weight: 'detail' })
 
   const names = listOtherNames(entry, reader)
+  if (names.length === 0 && extent === 'for-programs') names.push(...services.catalogue.aliasesOf(entry))
   if (names.length > 0) fields.push({ name: say('also'), value: names.join(', '), weight: 'detail' })
   fields.push({ name: words.say.examples, value: examples.join('\n') })
 

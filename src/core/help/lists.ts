@@ -94,12 +94,14 @@ export function aboutGroup(group: string, extent: Extent, reader: Reader): Answe
   const name = typed(group, reader)
   const entries = listGroupEntries(services.catalogue.entries, group)
   const allowedFirst = entries.toSorted((a, b) => Number(may(b, reader)) - Number(may(a, reader)))
-  const shown = extent === 'whole' ? entries : allowedFirst.slice(0, groupRows)
+  const shown = extent === 'short' ? allowedFirst.slice(0, groupRows) : entries
   const others = entries.filter((entry) => !shown.includes(entry))
 
   const fields: Field[] = []
   if (others.length > 0) fields.push({ name: say('moreCommands'), value: listVerbs(others, reader), weight: 'detail' })
-  const aliases = otherNames(services.catalogue.groups.get(group)?.aliases, name, reader)
+  const byLanguage = services.catalogue.groups.get(group)?.aliases ?? {}
+  const aliases = otherNames(byLanguage, name, reader)
+  if (aliases.length === 0 && extent === 'for-programs') aliases.push(...Object.values(byLanguage).flat())
   if (aliases.length > 0) fields.push({ name: say('also'), value: aliases.join(', '), weight: 'detail' })
 
   const rows = shown.map(({ path, command }) => [

@@ -17,8 +17,11 @@ export interface Reader {
   inPools: ReadonlyMap<Role, readonly string[]>
 }
 
-/** A `short` card fits the screen of a phone, and has a button for the `whole` one. */
-export type Extent = 'short' | 'whole'
+/**
+ * A `short` card fits the screen of a phone, and has a button for the `whole` one. Behind a short card, `for-programs` is the whole
+ * one with the fields of earlier releases.
+ */
+export type Extent = 'short' | 'whole' | 'for-programs'
 
 /** Discord knows a command by its English name only, and every value there has the name of its option. */
 export const isDiscord = ({ place }: Reader): boolean => place.channel.startsWith('discord:')
