@@ -22,6 +22,7 @@ export const eventKinds = [
   'guest.unmanaged',
   'guest.died',
   'guest.io-error',
+  'guest.halted',
   'guest.back',
   'guest.off',
   'guest.deleted',

@@ -87,16 +87,20 @@ interface StartedGuest extends GuestFacts {
   counters?: { diskread: number; netin: number; netout: number } | undefined
 }
 
-/** QEMU goes on after its start task has timed out, and may still boot. While it hangs, all its counters are 0. */
-function hasBootedLate({ counters }: StartedGuest, { exit = '' }: TaskFacts): boolean {
-  if (!counters || !exit.endsWith('got timeout')) return false
-  return counters.diskread + counters.netin + counters.netout > 0
+/** While QEMU hangs before the boot, all its counters are 0. Only a row of `/cluster/resources` has them. */
+export function judgeTraffic({ counters }: Pick<StartedGuest, 'counters'>): 'some' | 'none' | 'unknown' {
+  if (!counters) return 'unknown'
+  return counters.diskread + counters.netin + counters.netout > 0 ? 'some' : 'none'
 }
 
-/** Sets `openStart` on copies of the guests whose newest start task still runs or has failed. The others are not copied. */
-export function markOpenStarts<G extends StartedGuest>(guests: readonly G[], tasks: readonly TaskFacts[]): G[] {
+/** QEMU goes on after its start task has timed out, and may still boot. */
+const hasBootedLate = (guest: StartedGuest, { exit = '' }: TaskFacts): boolean =>
+  exit.endsWith('got timeout') && judgeTraffic(guest) === 'some'
+
+/** The newest start of each guest on each node, if it still runs or has failed. */
+export function findOpenStarts<T extends TaskFacts>(tasks: readonly T[]): T[] {
   // The node is part of the key, because a live migration runs a start task on its target.
-  const newestStarts = new Map<string, TaskFacts>()
+  const newestStarts = new Map<string, T>()
   for (const task of tasks) {
     if (task.type !== 'qmstart' && task.type !== 'vzstart') continue
     if (harmlessStartError.test(task.exit ?? '')) continue
@@ -104,10 +108,16 @@ export function markOpenStarts<G extends StartedGuest>(guests: readonly G[], tas
     const key = `${task.node}/${task.id}`
     if (task.starttime > (newestStarts.get(key)?.starttime ?? 0)) newestStarts.set(key, task)
   }
+  return [...newestStarts.values()].filter(({ exit = '' }) => !/^(?:OK|WARNINGS)/.test(exit))
+}
+
+/** Sets `openStart` on copies of the guests whose newest start task still runs or has failed. The others are not copied. */
+export function markOpenStarts<G extends StartedGuest>(guests: readonly G[], tasks: readonly TaskFacts[]): G[] {
+  const openStarts = new Map(findOpenStarts(tasks).map((task) => [`${task.node}/${task.id}`, task]))
 
   return guests.map((guest) => {
-    const start = newestStarts.get(`${guest.node}/${guest.vmid}`)
-    if (!start || /^(?:OK|WARNINGS)/.test(start.exit ?? '') || hasBootedLate(guest, start)) return guest
+    const start = openStarts.get(`${guest.node}/${guest.vmid}`)
+    if (!start || hasBootedLate(guest, start)) return guest
     return { ...guest, openStart: start.exit === undefined ? 'running' : 'failed' }
   })
 }

@@ -1,7 +1,9 @@
 /** Tracks the guests that an incident affects: which of them are down, since when, and for how long in all. */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
+import type { GuestCondition } from '../../core/evidence/guest-condition.ts'
+import { quote } from '../../core/evidence/observed.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
-import type { Affected, Incident } from './incidents.ts'
+import type { Affected, Incident, Trouble } from './incidents.ts'
 
 /** A guest as the cluster shows it now. */
 export interface ObservedGuest {
@@ -9,8 +11,12 @@ export interface ObservedGuest {
   guest: string
   name: string
   node: string
-  /** This is unknown while its node does not answer. */
+  /** Whether it works. This is unknown while its node does not answer, and while it starts or is held for a moment. */
   running: boolean | undefined
+  /** The judge's verdict, from which `running` follows. Absent if the cluster could not be read. */
+  condition?: GuestCondition
+  /** A task is migrating this VM. */
+  isMigrating?: boolean
   /** Seconds since it was started. */
   uptime?: number | undefined
   /** Proxmox's HA state, if HA manages the guest. */
@@ -39,6 +45,12 @@ const stoppedOnRequest = new Set(['stopped', 'request_stop', 'stopping', 'disabl
 
 export const isStoppedByHa = ({ haState = '' }: ObservedGuest): boolean => stoppedOnRequest.has(haState)
 
+/** Why a guest does not work although it has a process. */
+export function findTrouble({ running, condition = 'stopped', listedStatus = '' }: ObservedGuest): Trouble | undefined {
+  if (running !== false || condition === 'stopped') return undefined
+  return condition === 'start-failed' ? { kind: 'hung' } : { kind: 'state', status: quote(listedStatus) }
+}
+
 /**
  * Adds the guests that ran before a failure to its incident, or updates them.
  * @param update gives the state of each after the failure
@@ -64,13 +76,19 @@ export function addGuests(
 
 /** The guest is no longer seen running. A downtime that has begun earlier goes on. */
 export function markDown(guest: Affected, since: string): Affected {
-  const unconfirmed = { ...guest, stopped: undefined, isSeenStopped: undefined }
+  const unconfirmed = { ...guest, stopped: undefined, isSeenStopped: undefined, trouble: undefined }
   return guest.state === 'down' ? unconfirmed : { ...unconfirmed, state: 'down', downSince: since }
 }
 
 /** A guest that was started before it went down was only unreachable, and has had no downtime. */
 export function markRunning(guest: Affected, startedAtMs: number, { openedAt }: Incident): Affected {
-  const running: Affected = { ...guest, state: 'running', stopped: undefined, isSeenStopped: undefined }
+  const running: Affected = {
+    ...guest,
+    state: 'running',
+    stopped: undefined,
+    isSeenStopped: undefined,
+    trouble: undefined,
+  }
   const seconds = Math.round((startedAtMs - Date.parse(guest.downSince ?? openedAt)) / 1000)
   if (guest.state !== 'down' || seconds <= 0) return running
   return { ...running, downSeconds: (guest.downSeconds ?? 0) + seconds }
@@ -179,7 +197,7 @@ function applyStart(guest: Affected, { at, downSeconds, planned }: ClusterEvent,
 }
 
 function toState(seen: ObservedGuest | undefined): Affected['state'] {
-  if (seen?.running === undefined) return 'down'
+  if (seen?.running === undefined || seen.condition === 'start-failed') return 'down'
   return seen.running ? 'running' : 'off'
 }
 

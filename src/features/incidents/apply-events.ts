@@ -188,6 +188,7 @@ export function resolveIfOver(
 
 /** A guest that was recovered earlier may have failed again, so all of them must be seen running at the same moment. */
 function showsRecovery({ isQuorate, nodes = [], guests = [] }: Partial<ClusterReading>, incident: Incident): boolean {
+  if (incident.cephOutage) return false
   if (isQuorate === false || nodes.some(({ name, answers }) => name === incident.node && !answers)) return false
   const running = new Set(guests.filter((seen) => seen.running).map(({ guest }) => guest))
   return incident.affected.every(({ guest, state }) => state === 'off' || running.has(guest))

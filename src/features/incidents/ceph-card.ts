@@ -8,7 +8,7 @@ import { joinSentences } from './cards/guest-sentences.ts'
 import { eventText, type Reader, valuesOf } from './cards/incident-lines.ts'
 import type { IncidentOutlook } from './cards/incident-outlook.ts'
 import type { Incident, IncidentEvent } from './incidents.ts'
-import { hasProblem, newestEvent } from './outage.ts'
+import { cephOutageOf, hasProblem, newestEvent } from './outage.ts'
 import { msBetween } from './timeline.ts'
 
 const mostSentences = 5
@@ -42,6 +42,9 @@ export function describeDegradedTime(incident: Incident, { language }: Reader): 
 
 /** Adds the problems that a failed node has caused in Ceph to the outlook of its incident. */
 export function withCeph(outlook: IncidentOutlook, incident: Incident, reader: Reader): IncidentOutlook {
+  const outage = cephOutageOf(incident)
+  if (outage) return leadWithOutage(outlook, outage, incident, reader)
+
   const [worst] = openEvents(incident)
   if (!worst) return outlook
 
@@ -51,6 +54,29 @@ export function withCeph(outlook: IncidentOutlook, incident: Incident, reader: R
   // The remedy is to bring the node back. Only after that does Ceph need advice of its own.
   const isOnlyCephLeft = !hasProblem(incident, `node ${incident.node}`) && guestsStillDown(incident).length === 0
   return isOnlyCephLeft ? { ...ceph, broken } : { ...outlook, broken, commands }
+}
+
+/** While Ceph serves no data, no restart brings a guest on it back, so Ceph comes first. */
+function leadWithOutage(
+  outlook: IncidentOutlook,
+  outage: IncidentEvent,
+  incident: Incident,
+  reader: Reader,
+): IncidentOutlook {
+  const { next, action } = chooseAdvice(outage, reader)
+  const hasOwnAction = outlook.action !== reader.words.ha.outlook.nothingToDo
+  return {
+    broken: joinSentences([`${eventText(outage, incident, reader)}.`, outlook.broken]),
+    next: outlook.next || next,
+    action: joinSentences([action, hasOwnAction && outlook.action]),
+    commands: [{ line: 'ceph status', label: cephEventTexts[reader.language].statusButton }, ...outlook.commands],
+  }
+}
+
+function chooseAdvice({ kind, values }: IncidentEvent, { language }: Reader): { next: string; action: string } {
+  const { advice, startMonitors } = cephEventTexts[language]
+  const usual = advice[kind as ProblemKind]
+  return values?.monitors === 'no-quorum' ? { ...usual, action: startMonitors } : usual
 }
 
 export function cephOutlook(incident: Incident, reader: Reader): IncidentOutlook {
@@ -70,6 +96,6 @@ export function cephOutlook(incident: Incident, reader: Reader): IncidentOutlook
   const fullAtMs = worst.values?.fullAtMs
   if (fullAtMs) sentences.push(fill(texts.fullOn, { day: formatDay(Number(fullAtMs), reader) }))
 
-  const { next, action } = texts.advice[worst.kind as ProblemKind]
+  const { next, action } = chooseAdvice(worst, reader)
   return { broken: sentences.join(' '), next, action: fill(action, valuesOf(worst, incident, reader)), commands }
 }

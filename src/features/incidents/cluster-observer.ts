@@ -1,7 +1,8 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { observe } from '../../core/evidence/observed.ts'
 import { knownGuestsOf } from '../watch/inventory.ts'
 import type { KnownGuest, WatchState } from '../watch/state.ts'
-import type { ObservedGuest } from './affected.ts'
+import { findTrouble, type ObservedGuest } from './affected.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
 import type { Incident } from './incidents.ts'
 import { beginsOutage, hasProblem, isOutageEvent } from './outage.ts'
@@ -44,10 +45,8 @@ export class ClusterObserver {
 
     const wanted = new Set(incidents.flatMap(listAffectedGuests))
     const isWanted = (guest: string): boolean => wanted.has(guest)
-    return readCluster({ isWanted, timeoutMs: refreshTimeoutMs, signal }).then(
-      (reading) => distrustLostNodes(reading, incidents),
-      () => ({}),
-    )
+    const reading = await observe(readCluster({ isWanted, timeoutMs: refreshTimeoutMs, signal }))
+    return reading.isKnown ? distrustLostNodes(reading.value, incidents) : {}
   }
 
   /** HA and tasks know a guest by its number alone, which tells people little. */
@@ -119,7 +118,8 @@ function distrustLostNodes(reading: ClusterReading, incidents: readonly Incident
 /** Adds what Proxmox no longer shows after a failure. A guest of which nothing is known may have been running. */
 function addHistory(observed: ObservedGuest, known: KnownGuest | undefined): ObservedGuest {
   const wasStopped = observed.stopRequestedAt !== undefined && observed.haState === undefined
-  if (wasStopped) return { ...observed, ranBefore: false }
+  // A VM that is paused, frozen or halted on a node that answers did not get so through this failure.
+  if (wasStopped || findTrouble(observed)?.kind === 'state') return { ...observed, ranBefore: false }
 
   if (observed.listedStatus === 'unknown') {
     return { ...observed, name: known?.name ?? observed.name, ranBefore: known?.isRunning ?? true }

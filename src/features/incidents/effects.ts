@@ -19,7 +19,7 @@ interface Effect {
   isHarmless?: true
 }
 
-const guestFaults = ['died {guest}', 'frozen {guest}']
+const guestFaults = ['died {guest}', 'frozen {guest}', 'halted {guest}']
 
 export const effects: Readonly<Record<EventKind, Effect>> = {
   'quorum.lost': { severity: 'critical', subject: 'quorum', begins: 'quorum' },
@@ -43,12 +43,23 @@ export const effects: Readonly<Record<EventKind, Effect>> = {
   'guest.not-started': { severity: 'critical', subject: 'guests on {node}', begins: 'guest {guest}' },
   'guest.restarted': { severity: 'warning', subject: 'guest {guest}' },
   'guest.unmanaged': { severity: 'info', subject: 'guest {guest}', ends: ['guest {guest}'] },
-  'guest.died': { severity: 'warning', subject: 'died {guest}', begins: 'died {guest}', ends: ['frozen {guest}'] },
+  'guest.died': {
+    severity: 'warning',
+    subject: 'died {guest}',
+    begins: 'died {guest}',
+    ends: ['frozen {guest}', 'halted {guest}'],
+  },
   'guest.io-error': {
     severity: 'critical',
     subject: 'frozen {guest}',
     begins: 'frozen {guest}',
-    ends: ['died {guest}'],
+    ends: ['died {guest}', 'halted {guest}'],
+  },
+  'guest.halted': {
+    severity: 'critical',
+    subject: 'halted {guest}',
+    begins: 'halted {guest}',
+    ends: ['died {guest}', 'frozen {guest}'],
   },
   'guest.back': { severity: 'info', subject: 'fault {guest}', ends: guestFaults },
   'guest.off': { severity: 'info', subject: 'fault {guest}', ends: guestFaults },

@@ -1,5 +1,5 @@
 /** Keeps the guests of an incident in agreement with what their nodes show. */
-import { isSettled, isStoppedByHa, markDown, markRunning, type ObservedGuest } from './affected.ts'
+import { findTrouble, isSettled, isStoppedByHa, markDown, markRunning, type ObservedGuest } from './affected.ts'
 import type { Affected, Incident } from './incidents.ts'
 import { followsGuests, hasProblem, selfFencingTime } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
@@ -12,20 +12,37 @@ const startsWithinMs = 60_000
  * Updates all guests of an incident. Returns the same object if nothing changed.
  * @param at ISO 8601, Proxmox's clock: when the cluster was read
  */
-export function followGuests(incident: Incident, { guests, isQuorate }: Partial<ClusterReading>, at: string): Incident {
+export function followGuests(incident: Incident, reading: Partial<ClusterReading>, at: string): Incident {
+  const { guests, isQuorate, deletedGuests = [] } = reading
   if (!guests) return incident
 
   const current = new Map(guests.map((seen) => [seen.guest, seen]))
   return mapGuests(incident, (guest) => {
     const seen = current.get(guest.guest)
-    // Only the list of a node with quorum proves that a guest no longer exists.
-    if (!seen) return isQuorate ? markDeleted(guest) : guest
+    if (!seen) {
+      if (!isQuorate) return guest
+      if (deletedGuests.includes(guest.guest)) return markDeleted(guest)
+
+      const isFollowed = guest.state === 'down' || (guest.state === 'running' && followsGuests(incident))
+      return isFollowed ? { ...markDown(guest, at), trouble: { kind: 'unlisted' } } : guest
+    }
+    if (isBetweenNodes(guest, seen, reading)) return guest
 
     // Nothing moves without quorum: a node that has the guest elsewhere has missed its last move.
     const isOutdated = isQuorate === false && seen.node !== guest.node && !seen.running
     if (isOutdated) return guest.state === 'off' ? guest : markDown(guest, at)
     return followGuest(guest, seen, incident, at)
   })
+}
+
+/** In a live migration, there is a moment in which neither node shows the VM as working. */
+function isBetweenNodes(guest: Affected, seen: ObservedGuest, { nodes = [] }: Partial<ClusterReading>): boolean {
+  if (guest.state !== 'running' || seen.running || seen.isUnreachable) return false
+  if (!nodes.some(({ name, answers }) => name === guest.node && answers)) return false
+
+  const isLive = seen.isMigrating === true && seen.haState !== 'relocate'
+  const hasJustMoved = seen.node !== guest.node && (seen.running === undefined || seen.condition === 'paused')
+  return isLive || hasJustMoved
 }
 
 /** No node answers, so the state of every guest is unknown, and a reset that was predicted may have happened. */
@@ -59,9 +76,12 @@ function followGuest(known: Affected, seen: ObservedGuest, incident: Incident, a
 
   const down = markDown(guest, stopTime(guest, incident, at))
   if (seen.isUnreachable) return down
-  if (seen.running === true) return { ...guest, isSeenStopped: undefined, stopped: undefined }
+  if (seen.running === true) return { ...guest, isSeenStopped: undefined, stopped: undefined, trouble: undefined }
   // A single request without an answer changes nothing, unless the guest was seen running on another node.
   if (seen.running === undefined) return known.node === seen.node ? guest : down
+
+  const trouble = findTrouble(seen)
+  if (trouble) return { ...down, trouble }
 
   // Proxmox starts no guest at boot until the node has quorum.
   const mayStart = hasProblem(incident, 'quorum') || msBetween(incident.lastAt, at) < startsWithinMs
@@ -70,6 +90,9 @@ function followGuest(known: Affected, seen: ObservedGuest, incident: Incident, a
 }
 
 function followRunning(guest: Affected, { uptime }: ObservedGuest, incident: Incident, at: string): Affected {
+  // The uptime of a process that hung or was halted includes the time in which it did not work.
+  if (guest.trouble && guest.trouble.kind !== 'unlisted') return markRunning(guest, Date.parse(at), incident)
+
   const startedAtMs = uptime === undefined ? 0 : Date.parse(at) - uptime * 1000
 
   // Its node may have reset itself and started it again between two readings.
@@ -95,6 +118,7 @@ const markOff = (guest: Affected): Affected => ({
   state: 'off',
   stopped: undefined,
   isSeenStopped: undefined,
+  trouble: undefined,
 })
 
 const markDeleted = (guest: Affected): Affected => ({ ...markOff(guest), isDeleted: true })

@@ -58,6 +58,9 @@ export interface Entry {
 /** Why a node was away. `backAtSeconds`: the return that it explains, on Proxmox's clock. */
 export type IncidentVerdict = Verdict & { backAtSeconds: number }
 
+/** `hung`: its start failed and left a process. `unlisted`: it has left the list, and no task has deleted it. */
+export type Trouble = { kind: 'hung' | 'unlisted' } | { kind: 'state'; status: string }
+
 /** A guest that ran before the incident, and its state now. */
 export interface Affected {
   /** As HA names it: `vm:100`. */
@@ -79,6 +82,8 @@ export interface Affected {
   createdAtMs?: number | undefined
   /** It no longer exists. A guest that has its VMID now is another one. */
   isDeleted?: true | undefined
+  /** Why it counts as down although it is neither stopped nor on a node that does not answer. */
+  trouble?: Trouble | undefined
   /** Its node answers and shows it as stopped. */
   isSeenStopped?: true | undefined
   /** It has stayed stopped for so long that Proxmox will not start it at boot any more. */
@@ -158,6 +163,8 @@ export interface Incident {
   problems: Problem[]
   affected: Affected[]
   outage?: Outage
+  /** The event that says that Ceph serves no data now. It may belong to another incident. */
+  cephOutage?: IncidentEvent | undefined
   /** The nodes that only a person can power on, as known at the newest event. */
   manualPowerNodes?: readonly string[] | undefined
   /** The current or the last acknowledgement. */

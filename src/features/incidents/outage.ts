@@ -23,6 +23,16 @@ export const hasProblem = ({ problems }: Incident, key: string): boolean =>
 export const newestEvent = ({ timeline }: Incident, kind: string): IncidentEvent | undefined =>
   timeline.findLast(({ event }) => event?.kind === kind)?.event
 
+/** The event that says that Ceph serves no data, if one of the incidents has that problem now. */
+export function findCephOutage(incidents: readonly Incident[]): IncidentEvent | undefined {
+  const incident = incidents.find((candidate) => hasProblem(candidate, 'ceph.unavailable'))
+  return incident && newestEvent(incident, 'ceph.unavailable')
+}
+
+/** The outage of Ceph that the card must name. Its own event counts at once, that of another incident after a refresh. */
+export const cephOutageOf = (incident: Incident): IncidentEvent | undefined =>
+  findCephOutage([incident]) ?? incident.cephOutage
+
 /** Without quorum the HA services stop updating the watchdog, which resets the node after this time (`watchdog-mux.c`). */
 const watchdogMs = 60_000
 /** The hardware watchdog adds 10 s, and the HA services notice the loss in their next round. */

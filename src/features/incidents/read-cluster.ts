@@ -1,7 +1,16 @@
 import { sidOf } from '../../cluster/guests/ha-state.ts'
+import {
+  type GuestCondition,
+  isWorking,
+  judgeGuest,
+  judgeTraffic,
+  markOpenStarts,
+} from '../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { bestEffort, type Observed, observe } from '../../core/evidence/observed.ts'
 import { PveError } from '../../proxmox/errors.ts'
 import type { CallOptions, ClusterStatus, Guest, Proxmox, Task } from '../../proxmox/port.ts'
+import { findDeletedGuests } from '../watch/stop-reasons.ts'
 import type { ObservedGuest } from './affected.ts'
 import type { NodeReach } from './incidents.ts'
 
@@ -12,6 +21,8 @@ export interface ClusterReading {
   isSplit: boolean
   nodes: readonly NodeReach[]
   guests: readonly ObservedGuest[]
+  /** The guests (`vm:100`) that a recent task has deleted. Any other that is missing may be hidden from the token. */
+  deletedGuests?: readonly string[]
 }
 
 export interface ReadingOptions {
@@ -35,10 +46,7 @@ export async function readCluster(
 ): Promise<ClusterReading> {
   const partitions = await findPartitions(proxmox, options)
   const main = partitions[0]!
-  const [resources, tasks] = await Promise.all([
-    proxmox.resources(sendTo(main, options)),
-    proxmox.clusterTasks(sendTo(main, options)).catch(() => []),
-  ])
+  const resources = await proxmox.resources(sendTo(main, options))
 
   const listed = resources.guests.filter(({ template }) => !template)
   const wanted = listed.filter((guest) => isWanted(sidOf(guest)))
@@ -47,7 +55,13 @@ export async function readCluster(
   const answers = partitions.flatMap((partition) =>
     listOnlineNodes(partition).map((node) => readNodeGuests(proxmox, node, wantedOn(node), sendTo(partition, options))),
   )
-  const rows = (await Promise.all(answers)).flat()
+  // The tasks are read no earlier than the processes, so that they include the start of each.
+  const [taskList, ...lists] = await Promise.all([observe(proxmox.clusterTasks(sendTo(main, options))), ...answers])
+  const rows = lists.flat()
+  const tasks = taskList.isKnown ? taskList.value : []
+  const conditions = judgeRows(rows, listed, taskList)
+  const migrations = tasks.filter(({ type, endtime }) => type === 'qmigrate' && endtime === undefined)
+  const migrating = new Set(migrations.map(({ id }) => Number(id)))
 
   const running = new Map(rows.filter(({ status }) => status !== 'stopped').map((row) => [row.vmid, row]))
   const current = new Map(rows.map((row) => [`${row.node} ${row.vmid}`, row]))
@@ -55,15 +69,18 @@ export async function readCluster(
   const stops = findRequestedStops(tasks)
   const replacements = findLastSuccesses(tasks.filter(({ type }) => /^(qm|vz)(destroy|create)$/.test(type)))
 
-  const observe = (guest: Guest): ObservedGuest => {
+  const describe = (guest: Guest): ObservedGuest => {
     const row = running.get(guest.vmid) ?? current.get(`${guest.node} ${guest.vmid}`)
     const { node } = row ?? guest
+    const condition = (row && conditions.get(row)) ?? 'unknown'
     return {
       guest: sidOf(guest),
       name: row?.name || guest.name,
       node,
       haState: guest.haState,
-      running: row && row.status !== 'stopped',
+      condition,
+      running: undecidedConditions.has(condition) ? undefined : condition === 'works',
+      isMigrating: migrating.has(guest.vmid),
       uptime: row?.uptime,
       listedStatus: guest.status,
       isUnreachable: !reachable.has(node),
@@ -77,8 +94,39 @@ export async function readCluster(
     isQuorate: hasQuorum(main),
     isSplit: partitions.length > 1,
     nodes: names.map((name) => ({ name, answers: reachable.has(name) })),
-    guests: listed.map(observe),
+    guests: listed.map(describe),
+    deletedGuests: findDeletedGuests(tasks),
   }
+}
+
+const undecidedConditions: ReadonlySet<GuestCondition> = new Set(['unknown', 'starting', 'busy'])
+
+/** The cluster's list and that of a node round an uptime at different moments. */
+const uptimeToleranceSeconds = 2
+
+/** A node lists every process as `running`. QEMU's own word and the counters are only in the cluster's list. */
+function judgeRows(
+  rows: readonly NodeGuest[],
+  listed: readonly Guest[],
+  tasks: Observed<readonly Task[]>,
+): Map<NodeGuest, GuestCondition> {
+  const listedByVmid = new Map(listed.map((guest) => [guest.vmid, guest]))
+  const facts = rows.map((row): NodeGuest & Pick<Guest, 'counters'> => {
+    const guest = listedByVmid.get(row.vmid)
+    return guest && isWorking(row) && isSameProcess(guest, row) ? guest : row
+  })
+
+  const conditions = markOpenStarts(facts, tasks.isKnown ? tasks.value : []).map((guest): GuestCondition => {
+    const mayHangInStart = !tasks.isKnown && isWorking(guest) && judgeTraffic(guest) !== 'some'
+    return mayHangInStart ? 'unknown' : judgeGuest(guest)
+  })
+  return new Map(rows.map((row, index) => [row, conditions[index]!]))
+}
+
+/** The cluster's list may still describe an earlier process, which had a longer uptime. */
+function isSameProcess(listed: Guest, row: NodeGuest): boolean {
+  const hasProcess = listed.status !== 'stopped' && listed.status !== 'unknown'
+  return hasProcess && listed.node === row.node && listed.uptime <= row.uptime + uptimeToleranceSeconds
 }
 
 const hasQuorum = ({ cluster }: ClusterStatus): boolean => cluster?.quorate ?? true
@@ -95,7 +143,7 @@ async function findPartitions(proxmox: Requests, options: CallOptions): Promise<
   const partitions = [await proxmox.clusterStatus(options)]
   while (!partitions.some(hasQuorum)) {
     const avoid = partitions.flatMap(listOnlineNodes)
-    const next = await proxmox.clusterStatus({ ...options, avoid }).catch(() => undefined)
+    const next = await bestEffort(proxmox.clusterStatus({ ...options, avoid }), 'the other nodes count as unreachable')
     const isNew = next?.cluster !== undefined && listOnlineNodes(next).some((node) => !avoid.includes(node))
     if (!isNew) return partitions.sort((a, b) => listOnlineNodes(b).length - listOnlineNodes(a).length)
     partitions.push(next)

@@ -20,6 +20,8 @@ export interface Observation extends Partial<ClusterReading> {
   seenAt?: string | undefined
   /** No node has answered for some seconds. */
   isUnseen?: boolean
+  /** See `Incident`. */
+  cephOutage?: Incident['cephOutage']
   /** Maintenance windows. */
   windows?: readonly Window[] | undefined
 }
@@ -31,8 +33,9 @@ export interface Observation extends Partial<ClusterReading> {
 export function refreshIncident(incident: Incident, observation: Observation): Incident {
   if (incident.state === 'resolved') return incident
 
-  const { now, staleSince, seenAt, isUnseen, windows = [] } = observation
+  const { now, staleSince, seenAt, isUnseen, cephOutage, windows = [] } = observation
   let next = markStale(expireAcknowledgement(incident, now), staleSince)
+  if (followsGuests(next) && next.cephOutage?.key !== cephOutage?.key) next = { ...next, cephOutage }
   if (seenAt !== undefined) {
     const at = later(seenAt, next.lastAt)
     next = isUnseen ? forgetGuestStates(next, at) : followGuests(next, observation, at)

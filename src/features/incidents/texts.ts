@@ -188,6 +188,8 @@ export const incidentsEn = {
     'device-missing': 'Likely cause: the node lacks a device that is passed through to it.',
     'kvm-missing': 'Likely cause: virtualization is disabled in the BIOS of that node.',
     'node-unreachable': 'Likely cause: the nodes do not reach each other.',
+    'ceph-unavailable': 'Likely cause: Ceph serves no data. See `ceph status`.',
+    'on-ceph': 'It is on Ceph: see `ceph status`.',
     'timed-out': 'It timed out for an unknown reason.',
     'start-failed': 'It did not start on the nodes that were tried.',
     'token-refused': 'Its nodes respond, but refuse the token: it is wrong, expired or disabled.',
@@ -246,6 +248,7 @@ export const incidentsEn = {
     affected: '{guests} affected',
     notRunning: '{guests} not seen running yet',
     stopped: '{guests} still stopped',
+    cephUnavailable: 'Ceph is unavailable',
     recovered: '{count} recovered',
   },
   /** How many guests: VMs, containers, or both. */
@@ -258,6 +261,23 @@ export const incidentsEn = {
   unreachable: ['{guests} is down or unreachable since {since}.', '{guests} are down or unreachable since {since}.'],
   affected: ['{guests} is affected.', '{guests} are affected.'],
   notRunning: ['{guests} is not running.', '{guests} are not running.'],
+  troubles: {
+    hung: [
+      '{guests} has not booted: its start failed, although Proxmox lists it as running.',
+      '{guests} have not booted: their starts failed, although Proxmox lists them as running.',
+    ],
+    state: [
+      '{guests} is not running normally: its state is "{status}".',
+      '{guests} are not running normally: their state is "{status}".',
+    ],
+    unlisted: [
+      'The state of {guests} is unknown: Proxmox no longer lists it, and no task shows a deletion.',
+      'The states of {guests} are unknown: Proxmox no longer lists them, and no task shows a deletion.',
+    ],
+  },
+  mayHang: ['{guests} is started, but hangs if it uses Ceph.', '{guests} are started, but hang if they use Ceph.'],
+  askWhy: '`why {vmid}` shows what holds up {guest}.',
+  checkToken: 'Check with `doctor` that the token may see all guests. If it may, resolve the incident.',
   runningNow: ['{guests} runs on {node}.', '{guests} run on {node}.'],
   runningAfter: '{guests} runs on {node} (downtime {down}).',
   /** `{guests}`: `web1 (downtime 2 min)`. */
@@ -491,6 +511,8 @@ export const incidentsEs: Same<typeof incidentsEn> = {
     'device-missing': 'Causa probable: al nodo le falta un dispositivo que se le asigna (passthrough).',
     'kvm-missing': 'Causa probable: la virtualización está desactivada en el BIOS de ese nodo.',
     'node-unreachable': 'Causa probable: los nodos no se alcanzan entre sí.',
+    'ceph-unavailable': 'Causa probable: Ceph no entrega datos. Consulta `ceph status`.',
+    'on-ceph': 'Está en Ceph: consulta `ceph status`.',
     'timed-out': 'Se agotó el tiempo de espera por una razón desconocida.',
     'start-failed': 'No inició en los nodos en que se intentó.',
     'token-refused': 'Sus nodos responden, pero rechazan el token: es incorrecto, venció o está desactivado.',
@@ -546,6 +568,7 @@ export const incidentsEs: Same<typeof incidentsEn> = {
     affected: 'afecta a {guests}',
     notRunning: '{guests} sin verse en ejecución todavía',
     stopped: '{guests} sin funcionar todavía',
+    cephUnavailable: 'Ceph no está disponible',
     recovered: '{count} en ejecución otra vez',
   },
   counts: {
@@ -560,6 +583,26 @@ export const incidentsEs: Same<typeof incidentsEn> = {
   ],
   affected: ['Afecta a {guests}.', 'Afecta a {guests}.'],
   notRunning: ['{guests} no funciona.', '{guests} no funcionan.'],
+  troubles: {
+    hung: [
+      '{guests} no arrancó: su inicio falló, aunque Proxmox indica que está en ejecución.',
+      '{guests} no arrancaron: su inicio falló, aunque Proxmox indica que están en ejecución.',
+    ],
+    state: [
+      '{guests} no funciona con normalidad: su estado es «{status}».',
+      '{guests} no funcionan con normalidad: su estado es «{status}».',
+    ],
+    unlisted: [
+      'Se desconoce el estado de {guests}: ya no aparece en Proxmox y ninguna tarea muestra su eliminación.',
+      'Se desconoce el estado de {guests}: ya no aparecen en Proxmox y ninguna tarea muestra su eliminación.',
+    ],
+  },
+  mayHang: [
+    '{guests} se inició, pero se bloquea si usa Ceph.',
+    '{guests} se iniciaron, pero se bloquean si usan Ceph.',
+  ],
+  askWhy: '`why {vmid}` muestra qué pasa con {guest}.',
+  checkToken: 'Comprueba con `doctor` que el token puede ver todos los guests. Si es así, resuelve el incidente.',
   runningNow: ['{guests} funciona en {node}.', '{guests} funcionan en {node}.'],
   runningAfter: '{guests} funciona en {node} (caída de {down}).',
   withDowntime: '{guest} (caída de {down})',

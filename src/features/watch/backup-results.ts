@@ -1,3 +1,4 @@
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { CallOptions, Proxmox, Task } from '../../proxmox/port.ts'
 import type { WatchState } from './state.ts'
 
@@ -21,8 +22,9 @@ export async function readBackupResults(
   options: CallOptions,
 ): Promise<Record<string, BackupResult[]>> {
   const readLog = async ({ upid }: Task): Promise<[string, BackupResult[]]> => {
-    const { lines } = await proxmox.taskLog(upid, { start: 0, limit: 0 }, options).catch(() => ({ lines: [] }))
-    return [upid, lines.flatMap(parseBackupLine)]
+    const reading = proxmox.taskLog(upid, { start: 0, limit: 0 }, options)
+    const log = await bestEffort(reading, 'without its log, a backup is judged by the result of its task')
+    return [upid, log?.lines.flatMap(parseBackupLine) ?? []]
   }
 
   const backups = tasks.filter((task) => needsLog(task, state))

@@ -6,6 +6,7 @@ import { compareGuestFaults } from './guest-faults.ts'
 import { compareManager } from './ha-manager.ts'
 import { updateInventory } from './inventory.ts'
 import { compareLrms, compareNodes, noteOutage } from './nodes.ts'
+import { rememberOpenStarts } from './open-starts.ts'
 import { reportRecoveredGuests } from './recovery.ts'
 import { compareStartTimes } from './restarts.ts'
 import { compareServices, keepServices } from './services.ts'
@@ -96,8 +97,9 @@ function compareCluster(next: WatchState, answers: ClusterSnapshot, collector: E
   // From here on `ha` is the new state: HA that was just disarmed reports no stuck guests.
   next.ha = ha
 
+  next.openStarts = rememberOpenStarts(next, snapshot)
   const guests = compareStartTimes(next, snapshot, compared, nodes.value, collector)
-  reportRecoveredGuests(compared, snapshot, guests, collector)
+  reportRecoveredGuests(next, compared, snapshot, guests, collector)
   reportStuckServices(next, snapshot, compared, collector)
   next.services = compared.services.value
   next.guests = guests.value

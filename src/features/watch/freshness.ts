@@ -1,3 +1,4 @@
+import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { EventCollector } from './event-collector.ts'
 import { foundCause, foundFaultAfterMs } from './found-faults.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate } from './snapshot.ts'
@@ -157,6 +158,6 @@ export function isBadNews(state: WatchState | undefined, snapshot: ClusterSnapsh
   if (!quorate || isOutside(state, snapshot)) return true
 
   const members = snapshot.status?.members ?? []
-  const lost = members.filter(({ name, online }) => !online && state?.nodes[name]?.isOnline)
+  const lost = members.filter((member) => hasLeftCluster(member) && state?.nodes[member.name]?.isOnline)
   return lost.length > 0 && lost.length * 2 >= members.length
 }

@@ -1,14 +1,18 @@
 /**
- * Reports guests without HA that stop although nobody asked for it, VMs that QEMU freezes after an I/O error, and the end of
- * either. Both show in the lists of guests and tasks that every poll has anyway.
+ * Reports guests without HA that stop although nobody asked for it, VMs that QEMU has frozen or halted, and the end of
+ * each. All show in the lists of guests and tasks that every poll has anyway.
  */
+import { isWorking, judgeTraffic } from '../../core/evidence/guest-condition.ts'
+import { judgeLiveness } from '../../core/evidence/node-liveness.ts'
+import { quote } from '../../core/evidence/observed.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { cachedSidOf } from './cached-sid.ts'
 import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
+import { judgeListedGuest } from './open-starts.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { FaultsState, KnownGuest, PendingStop, ServiceState, WatchedGuest, WatchState } from './state.ts'
-import { isSuccessfulStart, rememberLongTasks, StopReasons, staleListMs } from './stop-reasons.ts'
+import { findDeletedGuests, isSuccessfulStart, rememberLongTasks, StopReasons, staleListMs } from './stop-reasons.ts'
 
 /** A container that reboots itself is listed as stopped for one round of pvestatd, or two. */
 const diedAfterMs = 30_000
@@ -16,11 +20,15 @@ const diedAfterMs = 30_000
 const confirmingRounds = 2
 /** pvestatd lists a frozen VM as running in a round in which QEMU does not answer it. */
 const thawedAfterMs = 15_000
+/** A word that Quorum does not know may name a passing state. */
+const unfamiliarAfterMs = 30_000
+/** The states of a migration or a snapshot do not last this long without their lock. */
+const stuckAfterMs = 10 * 60_000
 /** A stop is listed at most this long after it happened, while pvestatd and the watcher work. */
 const listLagMs = 60_000
 /** A start time that follows from a listed uptime is up to this much too late. */
 const uptimeLagMs = 15_000
-/** Guests that are listed as stopped this soon after the return of their node went down with it. */
+/** Guests that are listed as stopped this soon after the return of their node went down with it, unless they were started since. */
 const nodeReturnMs = 120_000
 /** After a longer time between two snapshots, nobody was watching. */
 const unwatchedAfterMs = 20_000
@@ -71,6 +79,7 @@ export function compareGuestFaults(
   if (tasks) {
     longTasks = rememberLongTasks(longTasks ?? {}, tasks, collector.now)
     expectStartedGuests(tasks, context)
+    reportDeletedGuests(tasks, context)
     judgeStops(new StopReasons(tasks, longTasks), context)
   }
 
@@ -88,7 +97,7 @@ function noteGap({ nodes }: WatchState, faults: FaultsState, { gapMs }: ClusterS
 }
 
 function noteUnreportedNodes(faults: FaultsState, { nodes = [] }: Resources, now: number): FaultsState['unseenSince'] {
-  const unreported = new Set(nodes.filter(({ status }) => status === 'unknown').map(({ name }) => name))
+  const unreported = new Set(nodes.filter((node) => judgeLiveness(node) === 'unknown').map(({ name }) => name))
   const unseenSince = new Draft(faults.unseenSince)
   unseenSince.keepOnly((name) => unreported.has(name))
   for (const name of unreported) unseenSince.set(name, unseenSince.get(name) ?? now)
@@ -96,12 +105,12 @@ function noteUnreportedNodes(faults: FaultsState, { nodes = [] }: Resources, now
 }
 
 function compareList(rows: readonly ListedGuest[], context: Context): void {
-  const { before, guests, collector } = context
+  const { before, guests } = context
   const unlisted = new Set(guests.value.pages.flatMap((page) => Object.keys(page)))
 
   for (const row of rows) {
     // This is true for nearly all guests, so it is checked first.
-    if (row.status === 'running' && unlisted.size === 0) continue
+    if (unlisted.size === 0 && isWorking(row)) continue
 
     const sid = cachedSidOf(row)
     const watched = unlisted.delete(sid) ? guests.get(sid)! : nothingWatched
@@ -111,30 +120,64 @@ function compareList(rows: readonly ListedGuest[], context: Context): void {
   }
 
   for (const sid of unlisted) {
-    const { node, name } = context.inventory.get(sid) ?? {}
-    const values = name === undefined ? undefined : { name }
-    if (guests.get(sid)?.reported) collector.report('guest.deleted', sid, { guest: sid, node, values })
+    const watched = guests.get(sid)!
+    const known = context.inventory.get(sid)
+    const lastListed = known ? { node: known.node, name: known.name } : watched.unlisted
+    storeGuest(sid, { reported: watched.reported, unlisted: lastListed }, context)
+  }
+}
+
+function reportDeletedGuests(tasks: readonly Task[], { guests, collector }: Context): void {
+  if (guests.size === 0) return
+
+  for (const sid of findDeletedGuests(tasks)) {
+    const lastListed = guests.get(sid)?.unlisted
+    if (!lastListed) continue
+
+    collector.report('guest.deleted', sid, describeGuest(sid, lastListed))
     guests.delete(sid)
   }
 }
 
 function storeGuest(sid: string, watched: WatchedGuest, { guests }: Context): void {
-  if (watched.reported || watched.stop) guests.set(sid, watched)
+  if (watched.reported || watched.stop || watched.heldSince !== undefined) guests.set(sid, watched)
   else if (guests.size > 0) guests.delete(sid)
 }
 
 function compareGuest(sid: string, row: ListedGuest, watched: WatchedGuest, context: Context): WatchedGuest {
-  switch (row.status) {
+  const { reported, heldSince = context.watchedMs } = watched
+  const reportAfter = (delayMs: number): WatchedGuest => {
+    if (context.watchedMs - heldSince < delayMs) return { reported, heldSince }
+    return reportHalt(sid, row, watched, context)
+  }
+
+  switch (judgeListedGuest(row, context.before)) {
     case 'unknown':
       return watched
+    case 'works':
+      return compareRunning(sid, row, watched, context)
     case 'stopped':
       return compareStopped(sid, row, watched, context)
-    case 'io-error':
-      if (watched.reported !== 'frozen') context.collector.report('guest.io-error', sid, describeGuest(sid, row))
+    case 'frozen':
+      if (reported !== 'frozen') context.collector.report('guest.io-error', sid, describeGuest(sid, row))
       return { reported: 'frozen' }
+    case 'halted':
+      return reportHalt(sid, row, watched, context)
+    case 'unfamiliar':
+      return reportAfter(row.lock ? stuckAfterMs : unfamiliarAfterMs)
+    case 'busy':
+      return row.lock ? { reported } : reportAfter(stuckAfterMs)
     default:
-      return compareRunning(sid, row, watched, context)
+      // A pause was asked for, and a start has its own task. Neither ends a fault.
+      return { reported }
   }
+}
+
+function reportHalt(sid: string, row: ListedGuest, { reported }: WatchedGuest, { collector }: Context): WatchedGuest {
+  const about = describeGuest(sid, row)
+  const values = { ...about.values, status: quote(row.status) }
+  if (reported !== 'halted') collector.report('guest.halted', sid, { ...about, values })
+  return { reported: 'halted' }
 }
 
 const describeGuest = (sid: string, { node, name = sid }: { node: string; name?: string }) => ({
@@ -150,11 +193,13 @@ function compareRunning(sid: string, row: ListedGuest, watched: WatchedGuest, co
 
   // A backup starts a process for a VM that is off. A row without statistics is from the node's own list, which has no `io-error`.
   const isOnlyBackedUp = reported === 'died' && row.lock === 'backup'
-  const mayBeFrozen = reported === 'frozen' && row.cpu === undefined
-  if (row.status !== 'running' || isOnlyBackedUp || mayBeFrozen) return { reported }
+  const mayBeFrozen = reported !== 'died' && row.cpu === undefined
+  if (isOnlyBackedUp || mayBeFrozen) return { reported }
 
   const runningMs = watchedMs - runningSince
-  if (reported === 'frozen' && runningMs < thawedAfterMs) return { reported, runningSince }
+  // A process without traffic may hang in a start that the list of tasks does not have yet.
+  const needsConfirmation = reported !== 'died' || judgeTraffic(row) === 'none'
+  if (needsConfirmation && runningMs < thawedAfterMs) return { reported, runningSince }
 
   collector.report('guest.back', sid, describeGuest(sid, row), collector.now - runningMs)
   return nothingWatched
@@ -165,7 +210,7 @@ function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, co
   if (watched.reported === 'died') return watched
 
   const stop = watched.stop ?? beginStop(sid, row, context)
-  if (!stop || isManagedByHa(sid, row, context) || isStopExpected(row, stop, context)) {
+  if (!stop || isManagedByHa(sid, row, context) || isStopExpected(row, stop)) {
     return dismissStop(sid, row, watched, context)
   }
 
@@ -174,8 +219,11 @@ function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, co
   const nodeUptimes = addUptime(stop.nodeUptimes, nodeUptime)
   const isListStale = nodeUptime !== undefined && nodeUptimes.length <= confirmingRounds
   const isLockedByBackup = row.lock === 'backup' ? true : undefined
-  const isConfirmed = stop.isCovered && !isListStale && watchedMs - stop.since >= diedAfterMs
-  if (!isConfirmed) return { reported: watched.reported, stop: { ...stop, nodeUptimes, isLockedByBackup } }
+  const nodeDownAtMs = findNodeDownTime(stop, context)
+  const isNodeLossJudged = nodeDownAtMs === undefined || stop.nodeDownAtMs !== undefined
+  const isConfirmed = stop.isCovered && isNodeLossJudged && !isListStale && watchedMs - stop.since >= diedAfterMs
+  if (!isConfirmed)
+    return { reported: watched.reported, stop: { ...stop, nodeUptimes, isLockedByBackup, nodeDownAtMs } }
 
   const about = describeGuest(sid, row)
   // The log counts only from the start of this process, so that an earlier crash is not taken for the cause.
@@ -235,26 +283,30 @@ function isManagedByHa(sid: string, { haState }: { haState?: string | undefined 
   return states.some((state) => state !== undefined && state !== 'ignored')
 }
 
-/** Whether the list of guests itself explains the stop: the guest has moved or is locked, or its node was down. */
-function isStopExpected(row: ListedGuest, stop: PendingStop, { before, uptimes, collector }: Context): boolean {
-  if (row.node !== stop.node || stoppingLocks.has(row.lock ?? '')) return true
+/** Whether the list of guests itself explains the stop: the guest has moved or is locked. */
+const isStopExpected = (row: ListedGuest, stop: PendingStop): boolean =>
+  row.node !== stop.node || stoppingLocks.has(row.lock ?? '')
 
-  const { lostAt, onlineAt, since } = before.nodes[row.node]!
+/** Milliseconds on Proxmox's clock: a moment at which the node was down, if that was recent enough to explain the stop. */
+function findNodeDownTime(stop: PendingStop, { before, faults, uptimes, collector }: Context): number | undefined {
+  const { lostAt, onlineAt, since } = before.nodes[stop.node]!
   const wasNodeDown = lostAt !== undefined || onlineAt !== undefined
   const hasNodeReturned = wasNodeDown && stop.since - since < nodeReturnMs
-  const uptimeSeconds = uptimes.get(row.node) || Number.POSITIVE_INFINITY
-  const hasNodeBooted = collector.now - uptimeSeconds * 1000 > stop.notBeforeMs
-  return hasNodeReturned || hasNodeBooted
+  const uptimeSeconds = uptimes.get(stop.node) || Number.POSITIVE_INFINITY
+  const bootedAtMs = collector.now - uptimeSeconds * 1000
+  if (!hasNodeReturned && bootedAtMs <= stop.notBeforeMs) return undefined
+
+  return Math.max(lostAt ?? faults.beganAtMs, bootedAtMs - 2 * uptimeLagMs)
 }
 
-/** A stop with a reason is no event, except that it ends the freeze of a VM. */
+/** A stop with a reason is no event, except that it ends the freeze or the halt of a VM. */
 function dismissStop(
   sid: string,
   guest: { node: string; name?: string },
   { reported }: WatchedGuest,
   { collector }: Context,
 ): WatchedGuest {
-  if (reported === 'frozen') collector.report('guest.off', sid, describeGuest(sid, guest))
+  if (reported === 'frozen' || reported === 'halted') collector.report('guest.off', sid, describeGuest(sid, guest))
   return nothingWatched
 }
 

@@ -1,4 +1,5 @@
 import type { EventKind } from '../../core/cluster-events.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { foundCause, foundFaultAfterMs } from './found-faults.ts'
@@ -39,7 +40,9 @@ export function compareNodes(
   for (const name of removedNames) collector.report('node.removed', name, { node: name })
 
   const isFirstSight = Object.keys(before.nodes).length === 0
-  for (const { name, online } of members) {
+  for (const member of members) {
+    const { name } = member
+    const online = isUp(member)
     const old = nodes.get(name)
     const haState = haStates ? haStates[name] : old?.ha
     const isOnline = online && !isMissed(haState)

@@ -1,9 +1,13 @@
+import { judgeTraffic } from '../../core/evidence/guest-condition.ts'
 import type { Task } from '../../proxmox/port.ts'
+import { cachedSidOf } from './cached-sid.ts'
 import type { TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
+import { judgeListedGuest } from './open-starts.ts'
 import type { ComparedServices } from './services.ts'
-import type { ClusterSnapshot } from './snapshot.ts'
-import type { GuestState, Recovery } from './state.ts'
+import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
+import type { GuestState, Recovery, WatchState } from './state.ts'
+import { isSuccessfulStart } from './stop-reasons.ts'
 
 /** The HA manager learns this late that a guest runs. */
 const managerRoundMs = 10_000
@@ -27,11 +31,13 @@ const givenUpStates = new Set(['error', 'stopped', 'request_stop', 'freeze'])
  * it, until the end of the first task that started it.
  */
 export function reportRecoveredGuests(
+  state: WatchState,
   { services, unsettled }: ComparedServices,
   snapshot: ClusterSnapshot,
   guests: TableDraft<GuestState>,
   collector: EventCollector,
 ): void {
+  let rows: Map<string, ListedGuest> | undefined
   for (const sid of unsettled) {
     const service = services.get(sid)
     if (!service?.recovery) continue
@@ -47,9 +53,20 @@ export function reportRecoveredGuests(
     const isRunning = managed.state === 'started' && managed.running
     if (!startTask && !isRunning) continue
 
+    // HA calls every guest with a process running, so without a successful start the list of guests must agree.
+    rows ??= new Map(snapshot.resources?.guests.map((row) => [cachedSidOf(row), row]))
+    const row = rows.get(sid)
+    const isSeenWorking = row !== undefined && row.node === managed.node && showsWork(row, state)
+    if (!startTask && row && !isSeenWorking) {
+      const { runningSince: _, runningAt: __, ...stillDown } = recovery
+      services.set(sid, { ...withoutRecovery, recovery: stillDown })
+      continue
+    }
+
     const { runningSince = snapshot.watchedMs, runningAt = collector.now } = recovery
-    const isWaitingForTask = !startTask && snapshot.watchedMs - runningSince < taskWaitMs
-    if (isWaitingForTask) {
+    const hasWaitedForTask = snapshot.watchedMs - runningSince >= taskWaitMs
+    const isConfirmed = startTask !== undefined || (hasWaitedForTask && isSeenWorking)
+    if (!isConfirmed) {
       services.set(sid, { ...withoutRecovery, recovery: { ...recovery, runningSince, runningAt } })
       continue
     }
@@ -68,17 +85,15 @@ export function reportRecoveredGuests(
   }
 }
 
+const showsWork = (row: ListedGuest, state: WatchState): boolean =>
+  judgeListedGuest(row, state) === 'works' && judgeTraffic(row) !== 'none'
+
 /** The first successful start since the guest went down. A later one may belong to its failback. */
 function findFirstStart(sid: string, { downAt }: Recovery, tasks: readonly Task[] = []): Task | undefined {
   const vmid = sid.split(':')[1]
   const starts = tasks.filter((task) => task.id === vmid && isSuccessfulStart(task))
   const startsSinceDown = starts.filter(({ endtime = 0 }) => endtime * 1000 > downAt)
   return startsSinceDown.sort((a, b) => a.endtime! - b.endtime!)[0]
-}
-
-function isSuccessfulStart({ type, exit = '' }: Task): boolean {
-  const isStart = type === 'qmstart' || type === 'vzstart'
-  return isStart && (exit === 'OK' || exit.startsWith('WARNINGS'))
 }
 
 /** A planned shutdown stops the guest some time before its node goes offline. */

@@ -3,9 +3,12 @@ import { hasFailed } from './backup-results.ts'
 import { cachedSidOf } from './cached-sid.ts'
 import { TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
+import { judgeListedGuest } from './open-starts.ts'
 import type { ComparedServices } from './services.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { GuestState, NodeState, ServiceState, WatchState } from './state.ts'
+import { isSuccessfulStart } from './stop-reasons.ts'
+import { isByHa } from './tasks.ts'
 
 /** `/cluster/resources` shows uptimes up to this late, so start times vary by as much. */
 const uptimeJitterMs = 15_000
@@ -36,6 +39,7 @@ export function compareStartTimes(
   const guests = new TableDraft(before.guests)
   for (const sid of removed) guests.delete(sid)
   recordTasks(guests, snapshot.tasks)
+  recordUnaskedStarts(guests, snapshot.tasks ?? [], nodes)
 
   const requestedAt = snapshot.resources?.watchedMs ?? snapshot.watchedMs
   for (const row of snapshot.resources?.guests ?? []) {
@@ -49,7 +53,7 @@ export function compareStartTimes(
     if (guest && hasSameStart(guest, service, startedAt)) continue
 
     const isRunningForHa = service.state === 'started' && !service.recovery && snapshot.manager?.services[sid]?.running
-    const isListedAsRunning = row.node === service.node && row.status === 'running' && row.uptime > 0
+    const isListedAsRunning = row.node === service.node && row.uptime > 0 && judgeListedGuest(row, before) === 'works'
     // Proxmox goes on listing the guests of an offline node with their last uptime.
     const node = nodes[row.node]
     if (!isRunningForHa || !isListedAsRunning || !node?.isOnline) continue
@@ -97,7 +101,8 @@ function compareStart(
   const restartedAt = collector.now - (snapshot.watchedMs - startedAt)
   const isStartByHa = startedAt - service.since < haStartsWithinMs
   const isRebootFromInside = sid.startsWith('ct:') && !isStartedByHaTask(guest, restartedAt)
-  if (!isStartByHa && !isRebootFromInside && !isExplainedByTask(guest, restartedAt)) {
+  const mayBeExplained = isStartByHa || isRebootFromInside || isExplainedByTask(guest, restartedAt)
+  if (!mayBeExplained || isUnaskedStart(guest, restartedAt)) {
     collector.report('guest.restarted', sid, { guest: sid, node, cause: 'died' }, restartedAt)
   }
   return { ...known, startedAt, isConfirmed: true }
@@ -109,6 +114,11 @@ function isExplainedByTask({ restartTask }: GuestState, restartedAt: number): bo
   return restartedAt > start * 1000 - taskToleranceMs && restartedAt < end * 1000 + taskToleranceMs
 }
 
+function isUnaskedStart({ unaskedStartAt, restartTask }: GuestState, restartedAt: number): boolean {
+  if (unaskedStartAt === undefined || unaskedStartAt <= (restartTask?.[1] ?? 0)) return false
+  return Math.abs(restartedAt - unaskedStartAt * 1000) < 2 * uptimeJitterMs
+}
+
 /** A container that reboots itself gets a new process without a task. After a crash, HA starts it with one. */
 const isStartedByHaTask = ({ haStartAt }: GuestState, restartedAt: number): boolean =>
   haStartAt !== undefined && Math.abs(restartedAt - haStartAt * 1000) < haStartsWithinMs
@@ -118,8 +128,7 @@ const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= uptimeJitte
 /** Tasks are recorded when they are seen, because the task list of a node that fails is lost with it. */
 function recordTasks(guests: TableDraft<GuestState>, tasks: readonly Task[] | undefined): void {
   for (const task of tasks ?? []) {
-    const isByHa = task.user === 'root@pam' && task.tokenid === undefined
-    const isRestart = restartTasks.test(task.type) || (!isByHa && /^(qm|vz)start$/.test(task.type))
+    const isRestart = restartTasks.test(task.type) || (!isByHa(task) && /^(qm|vz)start$/.test(task.type))
     const isFinishedStop = stopTasks.test(task.type) && task.endtime !== undefined
     const end = task.endtime ?? task.starttime
 
@@ -131,9 +140,41 @@ function recordTasks(guests: TableDraft<GuestState>, tasks: readonly Task[] | un
       if (isFinishedStop && end > (guest.stoppedAt ?? 0)) next.stoppedAt = end
       if (isRestart && end > (guest.restartTask?.[1] ?? 0)) next.restartTask = [task.starttime, end]
       // HA may find a container stopped in the middle of its reboot. Only if its own start wins does that look like a crash.
-      const isContainerStartByHa = isByHa && task.type === 'vzstart' && !hasFailed(task)
+      const isContainerStartByHa = isByHa(task) && task.type === 'vzstart' && !hasFailed(task)
       if (isContainerStartByHa) next.haStartAt = Math.max(task.starttime, guest.haStartAt ?? 0)
       guests.set(sid, next)
     }
   }
+}
+
+/** A task explains one new process at most. If that has been started, HA's next start follows a crash, however soon it comes. */
+function recordUnaskedStarts(guests: TableDraft<GuestState>, tasks: readonly Task[], nodes: WatchState['nodes']): void {
+  const relevant = tasks.filter((task) => isSuccessfulStart(task) || mayEndProcess(task))
+  // A migration begins before the start on its target, at times within the same second.
+  relevant.sort((a, b) => a.starttime - b.starttime || Number(isSuccessfulStart(a)) - Number(isSuccessfulStart(b)))
+
+  const previousByVmid = new Map<string, Task>()
+  for (const task of relevant) {
+    const previous = previousByVmid.get(task.id)
+    previousByVmid.set(task.id, task)
+    if (!previous || !isSuccessfulStart(task) || !isByHa(task) || mayCauseStart(previous, task)) continue
+
+    const hasNodeFailedSince = (nodes[task.node]?.lostAt ?? 0) >= previous.starttime * 1000
+    const sid = `${task.type === 'vzstart' ? 'ct' : 'vm'}:${task.id}`
+    const guest = guests.get(sid)
+    if (guest && !hasNodeFailedSince && task.starttime > (guest.unaskedStartAt ?? 0)) {
+      guests.set(sid, { ...guest, unaskedStartAt: task.starttime })
+    }
+  }
+}
+
+/** A backup or a clone that has succeeded leaves its guest as it was. */
+const mayEndProcess = (task: Task): boolean =>
+  restartTasks.test(task.type) && (hasFailed(task) || !/^vzdump$|clone$/.test(task.type))
+
+/** Tasks that leave a guest running when they succeed. */
+const runningAfterTasks = /^(qm|vz)(start|resume|reset)$/
+
+function mayCauseStart(previous: Task, start: Task): boolean {
+  return previous.node !== start.node || hasFailed(previous) || !runningAfterTasks.test(previous.type)
 }

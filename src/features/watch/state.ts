@@ -33,6 +33,8 @@ export interface WatchState {
   inventory?: Table<KnownGuest>
   /** Guests that have stopped or frozen. Absent until a list of guests has been read. */
   faults?: FaultsState | undefined
+  /** The start tasks that still run or have failed, as the last list of tasks had them. */
+  openStarts?: readonly Task[] | undefined
   /** By `storage/node`. */
   storages: Readonly<Record<string, StorageState>>
   tasks: TaskState
@@ -138,6 +140,8 @@ export interface GuestState {
   restartTask?: readonly [start: number, end: number]
   /** Seconds: when the newest task with which HA started this container began. */
   haStartAt?: number
+  /** Seconds: when HA last started it although no task had ended the process before. */
+  unaskedStartAt?: number
 }
 
 /** A guest as it was last listed while its node was online. */
@@ -166,8 +170,12 @@ export interface FaultsState {
 
 export interface WatchedGuest {
   /** The fault whose end is still to be reported. */
-  reported?: 'died' | 'frozen' | undefined
-  /** Since when a VM that was frozen is listed as running. */
+  reported?: 'died' | 'frozen' | 'halted' | undefined
+  /** Since when it is listed in a state that is no fault as long as it passes. */
+  heldSince?: number
+  /** How it was last listed. It has been deleted, or the token may no longer see it. */
+  unlisted?: { node: string; name: string } | undefined
+  /** Since when a guest with a fault is listed as running. */
   runningSince?: number
   stop?: PendingStop
 }
@@ -185,6 +193,8 @@ export interface PendingStop {
   startedAtMs: number
   /** Seconds: the first few uptimes of its node in the lists that showed the stop, one for each round of pvestatd. */
   nodeUptimes: readonly number[]
+  /** Its node was down after this time. That explains the stop, unless the guest has been started since. */
+  nodeDownAtMs?: number | undefined
   isLockedByBackup?: true | undefined
   /** A list of tasks that reaches back to `notBeforeMs` has been read. */
   isCovered?: true

@@ -33,6 +33,14 @@ type TasksByUpid = Readonly<Record<string, Task>>
 export const isSuccessfulStart = (task: Task): boolean =>
   startingTasks.test(task.type) && task.endtime !== undefined && !hasFailed(task)
 
+/** A guest that the token may not see is missing from the list too, so only a task proves a deletion. Returns `vm:100`. */
+export function findDeletedGuests(tasks: readonly Task[]): string[] {
+  const changes = tasks.filter((task) => /^(qm|vz)(destroy|create|restore|start)$/.test(task.type) && !hasFailed(task))
+  const newestByVmid = new Map(changes.sort((a, b) => endOf(a) - endOf(b)).map((task) => [task.id, task]))
+  const deletions = [...newestByVmid.values()].filter(({ type }) => type.endsWith('destroy'))
+  return deletions.map(({ type, id }) => `${type === 'vzdestroy' ? 'ct' : 'vm'}:${id}`)
+}
+
 /** After a migration that succeeded, a guest runs if it ran before. */
 function mayLeaveGuestStopped(task: Task): boolean {
   const isCompletedMigration = migrations.test(task.type) && task.endtime !== undefined && !hasFailed(task)
@@ -79,6 +87,21 @@ export class StopReasons {
 
   /** @param sid `vm:100` */
   judge(sid: string, stop: PendingStop): StopVerdict {
+    const { nodeDownAtMs } = stop
+    if (nodeDownAtMs === undefined) return this.#judgeByTasks(sid, stop)
+
+    const starts = this.#byVmid.get(sid.split(':')[1]!)?.filter(isSuccessfulStart) ?? []
+    const startedAtMs = Math.max(
+      stop.startedAtMs - startToleranceMs,
+      ...starts.map(({ starttime }) => starttime * 1000),
+    )
+    if (startedAtMs <= nodeDownAtMs) return 'explained'
+
+    // The tasks with which the node went down do not explain the end of this new process.
+    return this.#judgeByTasks(sid, { ...stop, notBeforeMs: Math.max(stop.notBeforeMs, startedAtMs) })
+  }
+
+  #judgeByTasks(sid: string, stop: PendingStop): StopVerdict {
     const [guestType, vmid = ''] = sid.split(':')
     const guestTasks = this.#byVmid.get(vmid) ?? []
     const nodeTasks = this.#byNode.get(stop.node) ?? []

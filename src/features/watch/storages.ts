@@ -1,3 +1,5 @@
+import { isCephType } from '../../cluster/ceph/read.ts'
+import { isCephUnavailable } from './ceph/compare.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot, ListedStorage } from './snapshot.ts'
@@ -5,6 +7,8 @@ import type { StorageState, WatchState } from './state.ts'
 
 /** Nodes report their storages about every ten seconds, and one report may be late. */
 const lostAfterSnapshots = 3
+/** Ceph is read less often, and needs 5 s to say that its monitors are silent. */
+const cephLostAfterSnapshots = 6
 /** A node that has just started has not checked its storages yet. */
 const nodeStartMs = 60_000
 
@@ -31,13 +35,17 @@ export function compareStorages(
     const old = storages.get(name)
     const node = before.nodes[row.node]
     const isNodeReady = node?.isOnline && snapshot.watchedMs - node.since >= nodeStartMs
+    // Ceph's own event names the cause and the remedy.
+    const isExplainedByCeph = isOnCeph(row) && isCephUnavailable(before)
 
     if (!old) storages.set(name, { isAvailable })
     else if (isAvailable) storages.set(name, markAvailable(old, row, collector))
-    else if (isNodeReady) storages.set(name, markUnavailable(old, row, collector))
+    else if (isNodeReady && !isExplainedByCeph) storages.set(name, markUnavailable(old, row, collector))
   }
   return storages.value
 }
+
+const isOnCeph = ({ type = '' }: ListedStorage): boolean => isCephType({ type })
 
 const nameStorage = ({ storage, node }: ListedStorage): string => `${storage}/${node}`
 
@@ -59,8 +67,10 @@ function markUnavailable(old: StorageState, row: ListedStorage, collector: Event
   if (!old.isAvailable) return old
 
   const contradictions = (old.contradictions ?? 0) + 1
-  if (contradictions < lostAfterSnapshots) return { ...old, contradictions }
+  const neededCount = isOnCeph(row) ? cephLostAfterSnapshots : lostAfterSnapshots
+  if (contradictions < neededCount) return { ...old, contradictions }
 
-  collector.report('storage.lost', nameStorage(row), { storage: row.storage, node: row.node })
+  const cause = isOnCeph(row) ? 'on-ceph' : undefined
+  collector.report('storage.lost', nameStorage(row), { storage: row.storage, node: row.node, cause })
   return { isAvailable: false, isLossReported: true }
 }

@@ -1,8 +1,10 @@
 import type { Task } from '../../proxmox/port.ts'
 import { type BackupResult, hasFailed } from './backup-results.ts'
 import { findBusyGuests, hasCollided } from './busy-guests.ts'
+import { isCephUnavailable } from './ceph/compare.ts'
 import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
+import { findLateBoots, withoutQemuArguments } from './open-starts.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { KnownGuest, ReplicationState, ServiceState, TaskState, WatchState } from './state.ts'
 
@@ -43,17 +45,20 @@ const findCause = (error = ''): string | undefined => causes.find(([, pattern]) 
  */
 export function compareTasks(
   before: WatchState,
-  { tasks, backups = {} }: ClusterSnapshot,
+  { tasks, backups = {}, resources }: ClusterSnapshot,
   services: ServiceNames,
   collector: EventCollector,
 ): TaskState {
-  if (!tasks) return before.tasks
-
   const old = before.tasks
   const handled = new Draft(old.handled)
   const failing = new Draft(old.failing)
   const inventory = new TableDraft<KnownGuest>(before.inventory ?? emptyTable)
-  const context = { failing, inventory, services, collector }
+  const context = { failing, inventory, services, collector, isCephUnavailable: isCephUnavailable(before) }
+
+  for (const start of findLateBoots(before, resources?.guests ?? [])) {
+    reportSuccess({ ...start, endtime: Math.floor(collector.now / 1000) }, `vm:${start.id}`, context)
+  }
+  if (!tasks) return failing.value === old.failing ? old : { ...old, failing: failing.value }
 
   for (const task of tasks.toSorted((a, b) => (a.endtime ?? 0) - (b.endtime ?? 0))) {
     if (task.endtime === undefined || handled.get(task.upid) !== undefined) continue
@@ -79,21 +84,27 @@ export function compareTasks(
 }
 
 interface Context {
+  isCephUnavailable: boolean
   failing: Draft<TaskState['failing'][string]>
   inventory: TableDraft<KnownGuest>
   services: ServiceNames
   collector: EventCollector
 }
 
-const isByHa = (task: Task) => haTasks.test(task.type) && task.user === 'root@pam' && task.tokenid === undefined
+export const isByHa = (task: Task): boolean =>
+  haTasks.test(task.type) && task.user === 'root@pam' && task.tokenid === undefined
 
-function reportHaFailure(task: Task, guest: string, { failing, collector }: Context): void {
-  const { type, node, upid, exit: error = '', endtime = 0 } = task
+function reportHaFailure(task: Task, guest: string, context: Context): void {
+  const { failing, collector } = context
+  const { type, node, upid, endtime = 0 } = task
+  const error = withoutQemuArguments(task.exit ?? '')
   const isRepeated = failing.get(`${guest} ${type}`)?.error === error
   failing.set(`${guest} ${type}`, { error, at: endtime })
   if (isRepeated) return
 
-  const details = { node, guest, raw: error, upid, cause: findCause(error), values: { type } }
+  const mayWaitForCeph = context.isCephUnavailable && /timeout|timed out|rbd/i.test(error)
+  const cause = mayWaitForCeph ? 'ceph-unavailable' : findCause(error)
+  const details = { node, guest, raw: error, upid, cause, values: { type } }
   collector.report('task.failed', guest, details, endtime * 1000)
 }
 

@@ -56,7 +56,7 @@ export class OutageLab {
   readonly sim: SimCluster
   readonly events: ClusterEvent[] = []
   readonly #incidents = new Map<string, Incident>()
-  readonly #proxmox: Proxmox
+  readonly proxmox: Proxmox
   readonly #startBlockers: StartBlockerCache
   readonly #pollMs: number
   readonly #clockLagMs: number
@@ -84,8 +84,8 @@ export class OutageLab {
     this.#clockLagMs = clockLagSeconds * 1000
     this.sim = createCluster(nodeCount)
     this.#pollMs = pollSeconds * 1000
-    this.#proxmox = directClient(this.sim, (node) => isRunning(node) && (reachesCutNodes || node.network === 'up'))
-    this.#startBlockers = new StartBlockerCache(this.#proxmox)
+    this.proxmox = directClient(this.sim, (node) => isRunning(node) && (reachesCutNodes || node.network === 'up'))
+    this.#startBlockers = new StartBlockerCache(this.proxmox)
     this.#worker = this.#createWorker()
   }
 
@@ -172,7 +172,7 @@ export class OutageLab {
       expectations: async () => [],
       showExpected: async () => {},
       windows: async () => [],
-      readCluster: (options) => readCluster(this.#proxmox, options),
+      readCluster: (options) => readCluster(this.proxmox, options),
       startBlockers: this.#startBlockers,
       power: { refresh: async () => {}, listManualNodes: async () => this.manualPowerNodes },
       audit: async () => {},
@@ -185,7 +185,7 @@ export class OutageLab {
         },
       },
     })
-    return { updater, poller: new ClusterPoller({ proxmox: this.#proxmox, onError: () => {} }) }
+    return { updater, poller: new ClusterPoller({ proxmox: this.proxmox, onError: () => {} }) }
   }
 }
 

@@ -92,11 +92,12 @@ describe('a guest without HA that stops', () => {
     expect(cluster.list(running).pass(60)).toEqual(['guest.back'])
   })
 
-  test('is reported as deleted when it leaves the list', () => {
+  test('is reported as deleted only when a task says so, since the token may no longer see it', () => {
     const cluster = new Cluster().list(stopped)
     cluster.pass(60)
     cluster.guest = undefined
-    expect(cluster.pass(60)).toEqual(['guest.deleted'])
+    expect(cluster.pass(600)).toEqual([])
+    expect(cluster.task('qmdestroy').pass(60)).toEqual(['guest.deleted'])
   })
 
   test.each(['qmstop', 'qmshutdown', 'qmreboot', 'qmsuspend', 'qmrollback', 'qmdestroy', 'qmrestore', 'hastop'])(
@@ -282,6 +283,42 @@ describe('the guests of a node', () => {
     const cluster = new Cluster().list(stopped)
     cluster.poll(1800)
     expect(cluster.pass(60)).toEqual(['guest.died'])
+  })
+})
+
+describe('a VM with a process', () => {
+  test.each(['internal-error', 'guest-panicked', 'watchdog', 'made-up'])(
+    'is reported once in the state %s',
+    (status) => {
+      const cluster = new Cluster({ haState: 'started' }).list({ status })
+      expect(cluster.pass(120)).toEqual(['guest.halted'])
+      expect(cluster.list({ status: 'paused' }).pass(60)).toEqual([])
+      expect(cluster.list(running).pass(60)).toEqual(['guest.back'])
+    },
+  )
+
+  test.each([
+    ['inmigrate', 'migrate'],
+    ['postmigrate', 'migrate'],
+    ['save-vm', 'snapshot'],
+    ['prelaunch', 'backup'],
+    ['paused', 'backup'],
+  ])('is not reported in the state %s under the lock %s', (status, lock) => {
+    expect(new Cluster().list({ status, lock }).pass(1200)).toEqual([])
+  })
+
+  test('is reported if a passing state stays without a lock', () => {
+    const cluster = new Cluster().list({ status: 'postmigrate' })
+    expect(cluster.pass(300)).toEqual([])
+    expect(cluster.pass(400)).toEqual(['guest.halted'])
+  })
+
+  test('is not back while its start runs or has failed', () => {
+    const cluster = new Cluster().list(stopped)
+    cluster.pass(60)
+    expect(cluster.runningTask('qmstart', '100').list(running).pass(60)).toEqual([])
+    expect(cluster.task('qmstart', { exit: 'start failed: got timeout' }).pass(60)).toEqual([])
+    expect(cluster.task('qmstart').pass(60)).toEqual(['guest.back'])
   })
 })
 

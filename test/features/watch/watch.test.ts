@@ -107,7 +107,13 @@ test('on a fast clock a downtime is as uncertain as the simulated time between t
   poll({}, 3)
   poll({ status, simulatedGapMs: 25_000 })
 
-  const recovered = poll({ status, ...withGuest('started', 'pve3') }, 30).find(({ kind }) => kind === 'guest.running')
+  const startedByHa = { status, ...withGuest('started', 'pve3') }
+  expect(kinds(poll(startedByHa, 30))).not.toContain('guest.running')
+
+  const guest = { vmid: 100, kind: 'qemu', node: 'pve3', status: 'running', uptime: 60 } as const
+  const recovered = poll({ ...startedByHa, resources: { guests: [guest], storages: [] } }).find(
+    ({ kind }) => kind === 'guest.running',
+  )
   expect(recovered?.uncertaintySeconds).toBeGreaterThanOrEqual(25)
 })
 

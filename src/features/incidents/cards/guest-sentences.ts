@@ -2,6 +2,7 @@ import { fill, type Values } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
 import { guestsStillDown } from '../affected.ts'
 import type { Affected, Incident } from '../incidents.ts'
+import { cephOutageOf } from '../outage.ts'
 import { guestTitle, plural, type Reader, when } from './incident-lines.ts'
 
 const maxNames = 6
@@ -37,12 +38,23 @@ export function describeGuests(incident: Incident, reader: Reader): string {
   const { notRunning } = reader.words.incidents
   const down = guestsStillDown(incident)
   const stopped = down.filter(isKnownStopped)
-  const unknown = down.filter((guest) => !isKnownStopped(guest))
+  const unknown = down.filter((guest) => !isKnownStopped(guest) && !guest.trouble)
   return joinSentences([
     aboutGuests(notRunning, stopped, reader),
+    ...describeTroubles(down, reader),
     ...describeUnreachable(unknown, incident, reader),
     ...describeRunning(incident, reader),
   ])
+}
+
+function describeTroubles(guests: readonly Affected[], reader: Reader): string[] {
+  const { troubles } = reader.words.incidents
+  const distinct = new Map(guests.map(({ trouble }) => [JSON.stringify(trouble), trouble]))
+  return [...distinct].flatMap(([key, trouble]) => {
+    if (!trouble) return []
+    const alike = guests.filter((guest) => JSON.stringify(guest.trouble) === key)
+    return aboutGuests(troubles[trouble.kind], alike, reader, trouble)
+  })
 }
 
 const isoMinuteLength = '2026-01-01T00:00'.length
@@ -61,9 +73,11 @@ function describeUnreachable(guests: readonly Affected[], { openedAt }: Incident
 export const isKnownStopped = ({ isSeenStopped, stopped }: Affected): boolean => Boolean(isSeenStopped ?? stopped)
 
 /** One sentence for each node that guests run on now: `web1 runs on pve2 (downtime 2 min 56 s).` */
-function describeRunning({ affected }: Incident, reader: Reader): string[] {
-  const { runningNow, runningAfter, withDowntime } = reader.words.incidents
-  const running = affected.filter(({ state, node }) => state === 'running' && node !== undefined)
+function describeRunning(incident: Incident, reader: Reader): string[] {
+  const { mayHang, runningNow, runningAfter, withDowntime } = reader.words.incidents
+  const running = incident.affected.filter(({ state, node }) => state === 'running' && node !== undefined)
+  if (cephOutageOf(incident)) return [aboutGuests(mayHang, running, reader)]
+
   const nodes = [...new Set(running.map(({ node }) => node!))].sort()
   const nameWithDowntime = (guest: Affected): string => {
     if (guest.downSeconds === undefined) return nameOf(guest)

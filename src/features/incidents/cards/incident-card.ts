@@ -7,7 +7,7 @@ import { cephTitle, describeDegradedTime, isCephIncident } from '../ceph-card.ts
 import { offerFailback } from '../failback/displaced-guests.ts'
 import { describeFaultOutcome, faultIncidentTitle, isFaultIncident, listFaultEvidence } from '../faults/fault-card.ts'
 import { type Affected, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
-import { followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
+import { cephOutageOf, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { describeFailedBackups, failedBackupsOf } from './failed-backups.ts'
 import { aboutGuests, joinSentences, listNames, nameOf } from './guest-sentences.ts'
 import {
@@ -30,6 +30,7 @@ export function incidentCard(incident: Incident, reader: Reader): Message {
   if (incident.isNotice) return card
 
   card.incident = incident.id
+  card.incidentState = incident.state
   const outlook = incident.state === 'resolved' ? undefined : describeIncidentOutlook(incident, reader)
   const text = outlook ? openText(incident, outlook, reader) : resolvedText(incident, reader)
   if (text !== '') card.text = text
@@ -120,14 +121,17 @@ function nodeTitle(incident: Incident, offlineTitle: string, reader: Reader): st
 
   if (describeFailedNode(incident).state === 'online') {
     const online = fill(titles.online, { node: incident.node })
-    const template = down.some(({ stopped }) => stopped) ? titles.stopped : titles.notRunning
+    if (cephOutageOf(incident)) return `${online}: ${titles.cephUnavailable}`
+
+    const template = down.every(({ stopped }) => stopped) ? titles.stopped : titles.notRunning
     return down.length === 0 ? online : `${online}: ${fill(template, { guests })}`
   }
 
   const recoveredCount = incident.affected.filter(({ state }) => state === 'running').length
   const counts: string[] = []
   if (down.length > 0) counts.push(fill(titles.affected, { guests }))
-  if (recoveredCount > 0) counts.push(fill(titles.recovered, { count: recoveredCount }))
+  if (cephOutageOf(incident)) counts.unshift(titles.cephUnavailable)
+  else if (recoveredCount > 0) counts.push(fill(titles.recovered, { count: recoveredCount }))
   return counts.length === 0 ? offlineTitle : `${offlineTitle}: ${counts.join(', ')}`
 }
 
@@ -256,6 +260,7 @@ export const acknowledgedAnswer = (incident: Incident, reader: Reader): Message 
   state: 'info',
   text: describeState(incident, reader),
   incident: incident.id,
+  incidentState: incident.state,
 })
 
 /** A resolved incident has no outlook. Fields without a value are left out. */

@@ -74,20 +74,31 @@ function guestsOutlook(incident: Incident, offline: readonly OutlookNode[], read
   const isOnOfflineNode = (guest: Affected) => offline.some(({ name }) => name === lastKnownNode(guest))
   const mayStartAtBoot = (guest: Affected) => !isOnOfflineNode(guest) && !guest.haState && !guest.stopped
 
-  const down = guestsStillDown(incident)
+  const troubled = guestsStillDown(incident).filter(({ trouble }) => trouble)
+  const down = guestsStillDown(incident).filter(({ trouble }) => !trouble)
   const starting = down.filter(mayStartAtBoot)
   // If the node to which a guest went has failed as well, the incident of that node says what happens next.
   const waiting = down.filter((guest) => !mayStartAtBoot(guest) && (isOnOfflineNode(guest) || isKnownStopped(guest)))
   const outlooks = describeNodes(offline, waiting, incident, reader)
 
   const actions = outlooks.map(({ action }) => action).filter((action) => action !== ha.outlook.nothingToDo)
-  const defaultAction = starting.length > 0 ? incidents.waitForBoot : ha.outlook.nothingToDo
+  if (troubled[0]) actions.unshift(adviseOn(troubled[0], reader))
+
+  const unexplained = down.find((guest) => !waiting.includes(guest))
+  let defaultAction = unexplained ? adviseOn(unexplained, reader) : ha.outlook.nothingToDo
+  if (starting.length > 0) defaultAction = incidents.waitForBoot
   return {
     broken: describeGuests(incident, reader),
     next: joinSentences([...outlooks.map(({ next }) => next), aboutGuests(incidents.startsAtBoot, starting, reader)]),
     action: joinSentences(actions) || defaultAction,
     commands: outlooks.flatMap(({ commands }) => commands).flatMap((line) => buttonFor(line, incident, reader)),
   }
+}
+
+function adviseOn(guest: Affected, { words }: Reader): string {
+  const { checkToken, askWhy } = words.incidents
+  if (guest.trouble?.kind === 'unlisted') return checkToken
+  return fill(askWhy, { guest: nameOf(guest), vmid: guest.guest.split(':')[1] })
 }
 
 function describeNodes(
@@ -117,7 +128,7 @@ function outageOutlook(incident: Incident, reader: Reader): IncidentOutlook {
   if (hasProblem(incident, 'quorum')) return lostQuorumOutlook(incident, missing, reader)
 
   const offline = missing.map((name): OutlookNode => ({ name, state: 'offline' }))
-  return guestsOutlook(incident, offline, reader)
+  return withCeph(guestsOutlook(incident, offline, reader), incident, reader)
 }
 
 /** It has no buttons, because every command needs a node that answers. */

@@ -1,5 +1,6 @@
 /** Reads what explains faults: the log of each node on which guests died, the storages, and the configurations of the guests. */
 import { type LogSource, readNodeLog } from '../../../cluster/nodes/logs/read-log.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions, GuestConfig, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
 import { findDeathEvidence } from './death-evidence.ts'
@@ -47,7 +48,7 @@ function readConfig(
 ): Promise<GuestConfig | undefined> {
   const [type, vmid] = fault.guest.split(':')
   const guest = { node: node!, kind: type === 'ct' ? 'lxc' : 'qemu', vmid: Number(vmid) } as const
-  return proxmox.guestConfig(guest, options).catch(() => undefined)
+  return bestEffort(proxmox.guestConfig(guest, options), 'the card says that the configuration is unknown')
 }
 
 function readOnboot(config: GuestConfig | undefined): NonNullable<Diagnosis['onboot']> {
@@ -55,11 +56,10 @@ function readOnboot(config: GuestConfig | undefined): NonNullable<Diagnosis['onb
   return config.onboot === '1' ? 'yes' : 'no'
 }
 
-const readStorages = (proxmox: Requests, options: CallOptions): Promise<StorageOnNode[]> =>
-  proxmox.resources(options).then(
-    ({ storages }) => storages,
-    () => [],
-  )
+async function readStorages(proxmox: Requests, options: CallOptions): Promise<StorageOnNode[]> {
+  const resources = await bestEffort(proxmox.resources(options), 'without storages, the cause is `storages-unread`')
+  return resources?.storages ?? []
+}
 
 async function readDeathCauses(
   proxmox: Requests,
@@ -85,9 +85,9 @@ async function readCausesOnNode(
     sinceSeconds: Math.min(...deaths.map(earliestSeconds)),
     untilSeconds: Math.max(...deaths.map(latestSeconds)),
   }
-  const log = await readNodeLog(proxmox, node, window, options).catch(() => ({ outcome: 'no-answer' }) as const)
-  if (log.outcome === 'no-privilege') return deaths.map(({ key }) => [key, { code: 'no-privilege' }])
-  if (log.outcome === 'no-answer') return deaths.map(({ key }) => [key, { code: 'log-unread' }])
+  const log = await bestEffort(readNodeLog(proxmox, node, window, options), 'the card says that the log is unread')
+  if (log?.outcome === 'no-privilege') return deaths.map(({ key }) => [key, { code: 'no-privilege' }])
+  if (!log || log.outcome === 'no-answer') return deaths.map(({ key }) => [key, { code: 'log-unread' }])
 
   const evidence = log.outcome === 'read' ? findDeathEvidence(log.lines) : []
   const isIncomplete = log.outcome === 'read' && log.isCut

@@ -1,13 +1,14 @@
 /** The answer of `why` for a guest that died or froze. */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import type { Answer } from '../../../core/command.ts'
+import { observe } from '../../../core/evidence/observed.ts'
 import { commandButton } from '../../../core/message.ts'
 import type { CallOptions, Guest, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
 import type { Reader } from '../cards/incident-lines.ts'
 import type { Incident } from '../incidents.ts'
 import { describeCauses, describeFaults, faultOutlook, faultTitle } from './fault-card.ts'
 import { findFreezeCause } from './freeze-cause.ts'
-import { activeFaultsOf, type FaultProblem, type FreezeCause, isFreeze } from './guest-fault.ts'
+import { activeFaultsOf, type FaultProblem, type FreezeCause, isDeath, isFreeze } from './guest-fault.ts'
 import { faultTexts } from './texts.ts'
 
 interface Known {
@@ -31,16 +32,17 @@ export async function explainFault(
   if (!guest || (!isFrozen && status !== 'stopped')) return undefined
 
   const sid = sidOf(guest)
-  const isOfGuest = (problem: FaultProblem): boolean => problem.fault.guest === sid && isFreeze(problem) === isFrozen
+  const isOfKind = isFrozen ? isFreeze : isDeath
+  const isOfGuest = (problem: FaultProblem): boolean => problem.fault.guest === sid && isOfKind(problem)
   const incident = incidents.find((candidate) => activeFaultsOf(candidate).some(isOfGuest))
   const recorded = incident && activeFaultsOf(incident).find(isOfGuest)
   if (!isFrozen) return recorded && describeFault(recorded, describeFaults([recorded], reader), incident, reader)
 
   // Somebody may have made room since the incident began, so the storages count as they are now.
-  const cause = await proxmox.guestConfig(guest, options).then(
-    (config) => findFreezeCause(config, guest.node, storages),
-    (): FreezeCause => ({ code: 'storages-unread' }),
-  )
+  const config = await observe(proxmox.guestConfig(guest, options))
+  const cause: FreezeCause = config.isKnown
+    ? findFreezeCause(config.value, guest.node, storages)
+    : { code: 'storages-unread' }
   const fault = { guest: sid, name: guest.name, diagnosis: { cause } }
   const problem = { key: sid, kind: 'guest.io-error', at: recorded?.at ?? '', node: guest.node, fault }
   const text = `${faultTexts[reader.language].frozenNow} ${describeCauses([problem], reader)}`

@@ -9,7 +9,15 @@ import { guestTitle, plural, type Reader, when } from '../cards/incident-lines.t
 import type { IncidentOutlook } from '../cards/incident-outlook.ts'
 import type { Incident } from '../incidents.ts'
 import { msBetween } from '../timeline.ts'
-import { activeFaultsOf, type FaultCause, type FaultProblem, faultsOf, isDeath, isFreeze } from './guest-fault.ts'
+import {
+  activeFaultsOf,
+  type FaultCause,
+  type FaultProblem,
+  faultsOf,
+  isDeath,
+  isFreeze,
+  isHalt,
+} from './guest-fault.ts'
 import { faultTexts } from './texts.ts'
 import { escalationSeverity } from './urgency.ts'
 
@@ -34,7 +42,9 @@ export function faultIncidentTitle(incident: Incident, reader: Reader): string {
 
   const { titles } = faultTexts[reader.language]
   const faults = onePerGuest(faultsOf(incident))
-  const line = faults.every(isFreeze) ? nameFaults(titles.wasFrozen, faults) : faultTitle(faults, reader)
+  let line = faultTitle(faults, reader)
+  if (faults.every(isFreeze)) line = nameFaults(titles.wasFrozen, faults)
+  if (faults.every(isHalt)) line = nameFaults(titles.wasHalted, faults)
   return fill(reader.words.incidents.resolvedTitle, { line })
 }
 
@@ -44,7 +54,9 @@ const nameFaults = (texts: readonly string[], faults: readonly FaultProblem[]): 
 /** `VM 100 (web1) stopped, cause unknown`. A cause is named only if it holds for all guests. */
 export function faultTitle(faults: readonly FaultProblem[], { language }: Reader): string {
   const { titles, shortCauses } = faultTexts[language]
-  const title = nameFaults(faults.every(isFreeze) ? titles.frozen : titles.died, faults)
+  let title = nameFaults(titles.died, faults)
+  if (faults.every(isHalt)) title = nameFaults(titles.halted, faults)
+  if (faults.every(isFreeze)) title = nameFaults(titles.frozen, faults)
 
   const causes = new Set(
     faults.map((problem) => {
@@ -61,6 +73,7 @@ export function faultTitle(faults: readonly FaultProblem[], { language }: Reader
 function valuesOf(problem: FaultProblem): Values {
   const { node } = problem
   const cause = causeOf(problem)
+  if (cause && 'status' in cause) return { node, status: cause.status }
   if (cause?.code === 'storage-unavailable') return { node, storage: cause.storage }
   if (cause?.code !== 'storage-full') return { node }
 
@@ -119,6 +132,7 @@ export function describeFaults(faults: readonly FaultProblem[], reader: Reader):
   const texts = faultTexts[reader.language]
   return joinSentences([
     describeSince(texts.frozenSince, faults.filter(isFreeze), reader),
+    describeSince(texts.haltedSince, faults.filter(isHalt), reader),
     describeSince(texts.stoppedSince, faults.filter(isDeath), reader),
     describeCauses(faults, reader),
   ])
@@ -129,6 +143,7 @@ export function faultOutlook(faults: readonly FaultProblem[], reader: Reader): O
   return {
     next: joinSentences([
       aboutGuests(texts.staysFrozen, guestsOf(faults.filter(isFreeze)), reader),
+      faults.some(isHalt) && texts.staysHalted,
       aboutGuests(texts.staysStopped, guestsOf(faults.filter(isDeath)), reader),
     ]),
     action: describeActions(faults, reader),
@@ -163,6 +178,8 @@ type Action = keyof (typeof faultTexts.en)['actions']
 const actionsByCause: Partial<Record<FaultCause['code'], Action>> = {
   'node-out-of-memory': 'freeMemory',
   'memory-limit': 'raiseLimit',
+  halted: 'stopAndStart',
+  'odd-state': 'checkConsole',
   segfault: 'start',
   abort: 'start',
   'init-crash': 'start',
@@ -190,6 +207,7 @@ function listCommands(faults: readonly FaultProblem[], { words, language }: Read
   const commands = faults.slice(0, mostButtons).map((problem) => {
     const [type, vmid] = problem.fault.guest.split(':')
     const guest = nameOf(problem.fault)
+    if (isHalt(problem)) return { line: `why ${vmid}`, label: fill(texts.examine, { guest }) }
     if (isFreeze(problem)) return { line: `vm resume ${vmid}`, label: fill(texts.resume, { guest }) }
     return { line: `${type} start ${vmid}`, label: fill(words.incidents.start, { guest }) }
   })

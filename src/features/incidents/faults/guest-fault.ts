@@ -1,5 +1,6 @@
-/** A fault is what happened to one guest on a node that works: it stopped although nobody asked for it, or it froze. */
+/** A fault is what happened to one guest on a node that works: it stopped although nobody asked for it, froze, or was halted. */
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
+import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import type { Incident, Problem } from '../incidents.ts'
 
 export interface GuestFault {
@@ -20,7 +21,10 @@ export interface Diagnosis {
   onboot?: 'yes' | 'no' | 'unknown'
 }
 
-export type FaultCause = DeathCause | FreezeCause
+export type FaultCause = DeathCause | FreezeCause | HaltCause
+
+/** `status` is QEMU's word for the state of the VM. */
+type HaltCause = { code: 'halted' | 'odd-state'; status: string }
 
 export type DeathCause =
   /** `lines`: what the node's log says, redacted. */
@@ -34,7 +38,8 @@ export type FreezeCause =
 
 export type FaultProblem = Problem & { fault: GuestFault }
 
-export const beginsFault = ({ kind }: { kind: string }): boolean => isDeath({ kind }) || isFreeze({ kind })
+export const beginsFault = ({ kind }: { kind: string }): boolean =>
+  isDeath({ kind }) || isFreeze({ kind }) || isHalt({ kind })
 
 export const endsFault = ({ kind }: { kind: string }): boolean =>
   kind === 'guest.back' || kind === 'guest.off' || kind === 'guest.deleted'
@@ -45,6 +50,8 @@ export const isDeath = ({ kind }: { kind: string }): boolean => kind === 'guest.
 
 export const isFreeze = ({ kind }: { kind: string }): boolean => kind === 'guest.io-error'
 
+export const isHalt = ({ kind }: { kind: string }): boolean => kind === 'guest.halted'
+
 export const faultsOf = ({ problems }: Pick<Incident, 'problems'>): FaultProblem[] =>
   problems.filter((problem): problem is FaultProblem => problem.fault !== undefined)
 
@@ -54,8 +61,15 @@ export const activeFaultsOf = (incident: Pick<Incident, 'problems'>): FaultProbl
 export function readFault({ kind, guest, values = {} }: ClusterEvent): GuestFault | undefined {
   if (!beginsFault({ kind }) || guest === undefined) return undefined
 
+  const name = values.name?.toString()
+  if (isHalt({ kind })) {
+    const status = String(values.status)
+    const code = judgeGuest({ status }) === 'halted' ? 'halted' : 'odd-state'
+    return { guest, name, diagnosis: { cause: { code, status } } }
+  }
+
   const notBeforeMs = typeof values.notBeforeMs === 'number' ? values.notBeforeMs : undefined
-  return { guest, name: values.name?.toString(), notBeforeMs }
+  return { guest, name, notBeforeMs }
 }
 
 /** Guests that die within this time of each other are assumed to have one cause. */

@@ -5,6 +5,7 @@ const en = {
   lines: {
     'guest.died': ['{guest} stopped on {node}, and no task explains it', '{count} guests stopped without a task'],
     'guest.io-error': ['{guest} is frozen on {node} by an I/O error', '{count} VMs are frozen by I/O errors'],
+    'guest.halted': ['{guest} on {node} is in the state "{status}"', '{count} guests are not running normally'],
     'guest.back': ['{guest} runs again on {node}', '{count} guests run again'],
     'guest.off': ['{guest} was stopped, so it is no longer frozen', '{count} frozen VMs were stopped'],
     'guest.deleted': ['{guest} was deleted', '{count} guests were deleted'],
@@ -12,6 +13,8 @@ const en = {
   titles: {
     died: ['{guest} stopped', '{count} guests stopped'],
     frozen: ['{guest} is frozen by an I/O error', '{count} VMs are frozen by I/O errors'],
+    halted: ['{guest} is not running normally', '{count} guests are not running normally'],
+    wasHalted: ['{guest} was not running normally', '{count} guests were not running normally'],
     wasFrozen: ['{guest} was frozen by an I/O error', '{count} VMs were frozen by I/O errors'],
     unknown: '{title}, cause unknown',
     known: '{title}: {cause}',
@@ -25,6 +28,8 @@ const en = {
     'init-crash': 'its init crashed',
     'storage-full': 'storage {storage} is full',
     'storage-unavailable': 'storage {storage} is unavailable',
+    halted: 'halted by QEMU ({status})',
+    'odd-state': 'state "{status}"',
   },
   stoppedSince: [
     '{guests} on {nodes} has been stopped since {since}, and no task asked for that.',
@@ -33,6 +38,10 @@ const en = {
   frozenSince: [
     '{guests} on {nodes} has been frozen at least since {since}: QEMU paused it because a disk failed to write or read.',
     '{guests} on {nodes} have been frozen at least since {since}: QEMU paused them because disks failed to write or read.',
+  ],
+  haltedSince: [
+    '{guests} on {nodes} has been in this state at least since {since}.',
+    '{guests} on {nodes} have been in this state at least since {since}.',
   ],
   frozenNow: 'QEMU paused it because a disk failed to write or read.',
   causeOf: '{guests}: {cause}',
@@ -49,10 +58,13 @@ const en = {
     'log-unread': 'It may be a crash or a shutdown from inside: the log of {node} could not be read completely.',
     'storage-full': 'Likely cause: storage {storage} is {percent} % full ({used} of {total}).',
     'storage-unavailable': 'Likely cause: storage {storage} is unavailable on {node}.',
+    halted: 'QEMU reports "{status}": the process is there, but executes nothing.',
+    'odd-state': 'Proxmox keeps reporting "{status}", which Quorum does not know as a working state.',
     'storages-fine': 'The cause is unknown: the storages of the disks are available and not full.',
     'storages-unread': 'The cause is unknown: the storages of the disks could not be checked.',
   },
   staysStopped: ['HA does not manage it, so nothing starts it.', 'HA does not manage them, so nothing starts them.'],
+  staysHalted: 'HA does not notice this, and restarts nothing.',
   staysFrozen: [
     'It stays frozen until somebody resumes it. HA does not notice this.',
     'They stay frozen until somebody resumes them. HA does not notice this.',
@@ -70,6 +82,8 @@ const en = {
   },
   actions: {
     start: 'Start {guests}.',
+    stopAndStart: 'Stop and then start {guests}. `node log {node}` may show the cause.',
+    checkConsole: 'Check the console of {guests}. If nothing responds, a stop and a start may help.',
     startOrResolve: 'Start {guests}. If the stop was meant, resolve the incident.',
     freeMemory: 'Free memory on {node} (`top {node}`), then start {guests}.',
     raiseLimit: 'Start {guests}, and raise the memory limit so that it does not happen again.',
@@ -78,6 +92,7 @@ const en = {
     checkStorage: 'Check the storages of the disks and make room if one is full, then resume {guests}.',
   },
   resume: 'Resume {guest}',
+  examine: 'Examine {guest}',
   showStorage: 'Show {storage}',
   over: ['{guests} is no longer affected.', '{guests} are no longer affected.'],
   stopped: ['{guests} was stopped.', '{guests} were stopped.'],
@@ -95,6 +110,7 @@ const es: Same<typeof en> = {
       '{guest} está congelada en {node} por un error de E/S',
       '{count} VM están congeladas por errores de E/S',
     ],
+    'guest.halted': ['{guest} está en el estado «{status}» en {node}', '{count} guests no funcionan con normalidad'],
     'guest.back': ['{guest} funciona otra vez en {node}', '{count} guests funcionan otra vez'],
     'guest.off': ['{guest} se detuvo, así que ya no está congelada', 'Se detuvieron {count} VM congeladas'],
     'guest.deleted': ['Se eliminó {guest}', 'Se eliminaron {count} guests'],
@@ -102,6 +118,8 @@ const es: Same<typeof en> = {
   titles: {
     died: ['{guest} se detuvo', '{count} guests se detuvieron'],
     frozen: ['{guest} está congelada por un error de E/S', '{count} VM están congeladas por errores de E/S'],
+    halted: ['{guest} no funciona con normalidad', '{count} guests no funcionan con normalidad'],
+    wasHalted: ['{guest} no funcionaba con normalidad', '{count} guests no funcionaban con normalidad'],
     wasFrozen: ['{guest} estuvo congelada por un error de E/S', '{count} VM estuvieron congeladas por errores de E/S'],
     unknown: '{title}, causa desconocida',
     known: '{title}: {cause}',
@@ -114,6 +132,8 @@ const es: Same<typeof en> = {
     'init-crash': 'su init falló',
     'storage-full': 'el almacenamiento {storage} está lleno',
     'storage-unavailable': 'el almacenamiento {storage} no está disponible',
+    halted: 'QEMU detuvo su ejecución ({status})',
+    'odd-state': 'estado «{status}»',
   },
   stoppedSince: [
     '{guests} no funciona en {nodes} desde {since}, y ninguna tarea pidió que se detuviera.',
@@ -122,6 +142,10 @@ const es: Same<typeof en> = {
   frozenSince: [
     '{guests} está congelada en {nodes} al menos desde {since}: QEMU la pausó porque un disco no pudo escribir o leer.',
     '{guests} están congeladas en {nodes} al menos desde {since}: QEMU las pausó porque sus discos no pudieron escribir o leer.',
+  ],
+  haltedSince: [
+    '{guests} está así en {nodes} al menos desde {since}.',
+    '{guests} están así en {nodes} al menos desde {since}.',
   ],
   frozenNow: 'QEMU la pausó porque un disco no pudo escribir o leer.',
   causeOf: '{guests}: {cause}',
@@ -139,6 +163,8 @@ const es: Same<typeof en> = {
     'log-unread': 'Puede ser una falla o un apagado desde adentro: no se pudo leer completo el registro de {node}.',
     'storage-full': 'Causa probable: el almacenamiento {storage} está al {percent} % ({used} de {total}).',
     'storage-unavailable': 'Causa probable: el almacenamiento {storage} no está disponible en {node}.',
+    halted: 'QEMU informa «{status}»: el proceso existe, pero no ejecuta nada.',
+    'odd-state': 'Proxmox sigue informando «{status}», que Quorum no conoce como un estado de funcionamiento.',
     'storages-fine': 'La causa es desconocida: los almacenamientos de los discos están disponibles y no están llenos.',
     'storages-unread': 'La causa es desconocida: no se pudieron comprobar los almacenamientos de los discos.',
   },
@@ -146,6 +172,7 @@ const es: Same<typeof en> = {
     'No tiene HA, así que no se iniciará por su cuenta.',
     'No tienen HA, así que no se iniciarán por su cuenta.',
   ],
+  staysHalted: 'HA no lo nota y no reinicia nada.',
   staysFrozen: [
     'Seguirá congelada hasta que alguien la reanude. HA no lo nota.',
     'Seguirán congeladas hasta que alguien las reanude. HA no lo nota.',
@@ -166,6 +193,8 @@ const es: Same<typeof en> = {
   },
   actions: {
     start: 'Inicia {guests}.',
+    stopAndStart: 'Detén y después inicia {guests}. `node log {node}` puede mostrar la causa.',
+    checkConsole: 'Revisa la consola de {guests}. Si nada responde, puede servir detener e iniciar.',
     startOrResolve: 'Inicia {guests}. Si la detención fue a propósito, resuelve el incidente.',
     freeMemory: 'Libera memoria en {node} (`top {node}`) y después inicia {guests}.',
     raiseLimit: 'Inicia {guests} y sube el límite de memoria para que no se repita.',
@@ -176,6 +205,7 @@ const es: Same<typeof en> = {
       'Revisa los almacenamientos de los discos, libera espacio si alguno está lleno y después reanuda {guests}.',
   },
   resume: 'Reanudar {guest}',
+  examine: 'Revisar {guest}',
   showStorage: 'Ver {storage}',
   over: ['{guests} ya no tiene el problema.', '{guests} ya no tienen el problema.'],
   stopped: ['{guests} se detuvo.', '{guests} se detuvieron.'],

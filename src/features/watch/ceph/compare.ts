@@ -56,3 +56,7 @@ export function compareCeph(
   }
   return problems.value
 }
+
+/** Whether Ceph served no data when it was last read, even if that is too new to be reported. */
+export const isCephUnavailable = ({ ceph = {} }: WatchState): boolean =>
+  Object.values(ceph).some(({ kind }) => kind === 'ceph.unavailable')

@@ -58,7 +58,9 @@ export function findProblems(
   { reading, downOsds, storages }: CephSnapshot,
   isOffline: (node: string) => boolean,
 ): Findings {
-  if (reading.state === 'silent' && kind === 'ceph.unavailable') return [{ item: '', graceMs: urgentGraceMs }]
+  if (reading.state === 'silent' && kind === 'ceph.unavailable') {
+    return [{ item: '', graceMs: urgentGraceMs, values: { monitors: 'no-quorum' } }]
+  }
   if (reading.state !== 'running') return 'unknown'
 
   const { status } = reading

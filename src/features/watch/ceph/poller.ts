@@ -1,6 +1,7 @@
 import { type CephReader, type CephReading, chooseCephNode, isCephType, readCeph } from '../../../cluster/ceph/read.ts'
 import { judgeRedundancy } from '../../../cluster/ceph/redundancy.ts'
 import { type CephStorageUsage, readStorageUsage } from '../../../cluster/ceph/status/status-details.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
 import type { ClusterSnapshot } from '../snapshot.ts'
@@ -91,6 +92,7 @@ export class CephPoller {
     if (watchedMs < this.#forecastDueMs || isNoneAvailable) return
 
     this.#forecastDueMs = watchedMs + forecastEveryMs
-    this.#storages = await readStorageUsage(this.#proxmox, this.#storageRows, options).catch(() => 'unknown' as const)
+    const reading = readStorageUsage(this.#proxmox, this.#storageRows, options)
+    this.#storages = (await bestEffort(reading, 'an unknown forecast begins and ends no problem')) ?? 'unknown'
   }
 }

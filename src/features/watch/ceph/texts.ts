@@ -50,6 +50,8 @@ const en = {
   },
   fullOn: 'At its present growth it is full around {day}.',
   degradedFor: 'Data was degraded for {time}.',
+  startMonitors:
+    'The monitors of Ceph have no quorum: start those that are stopped, or their nodes. See `ceph status`. Do not destroy any OSD.',
   statusButton: 'Ceph status',
 }
 
@@ -102,6 +104,8 @@ const es: Same<typeof en> = {
   },
   fullOn: 'Al ritmo actual se llena hacia el {day}.',
   degradedFor: 'Los datos estuvieron degradados {time}.',
+  startMonitors:
+    'Los monitores de Ceph no tienen quórum: inicia los que están detenidos, o sus nodos. Consulta `ceph status`. No destruyas ningún OSD.',
   statusButton: 'Estado de Ceph',
 }
 

@@ -13,6 +13,7 @@ import { withGuestLock } from '../guests/guest-locks.ts'
 import { applyPending } from '../guests/guest-update.ts'
 import { containerStart } from '../lxc/lxc-power.ts'
 import {
+  checkSnippets,
   checkStartable,
   kill,
   lacksMonitors,
@@ -60,6 +61,7 @@ export const startWorker =
       if (!isSuspended && lacksMonitors(place, guest)) return launchWithoutMonitors(place, guest, task)
 
       await waitForCeph(place, guest, task)
+      checkSnippets(place, guest)
       checkStartable(place, guest, task)
 
       await task.sleep(isSuspended ? 3 : 1.8)

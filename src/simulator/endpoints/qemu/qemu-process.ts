@@ -186,6 +186,12 @@ export function checkStartable(place: NodeContext, guest: GuestConfig, task: Pic
   checkNets(place, guest, task)
 }
 
+/** Each start that is no incoming migration builds the cloud-init image again, from the files that `cicustom` names. */
+export function checkSnippets(place: NodeContext, { keys }: GuestConfig): void {
+  if (!keys.cicustom || !listDrives(keys).some(({ drive }) => isCloudinit(drive))) return
+  for (const entry of String(keys.cicustom).split(',')) requireVolume(place, entry.slice(entry.indexOf('=') + 1))
+}
+
 /** A start creates the cloud-init volume on a node that does not have it. */
 function provideCloudinit(place: NodeContext, vmid: number, volid: string): void {
   if (findVolume(place, volid)) return

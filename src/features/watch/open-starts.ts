@@ -1,0 +1,41 @@
+/**
+ * Lets the watcher ask the guest judge.
+ *
+ * A VM whose start hangs is listed as `running`, and only its start task says otherwise. The lists of guests and of tasks arrive
+ * in different polls, so the few starts that have not succeeded are remembered in between.
+ */
+import { findOpenStarts, type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
+import type { Task } from '../../proxmox/port.ts'
+import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
+import type { WatchState } from './state.ts'
+
+/** The error of a failed start quotes 2 KB of QEMU's arguments, which explain nothing. */
+export const withoutQemuArguments = (error: string): string =>
+  error.replace(/(command '\/usr\/bin\/kvm) .*' failed/, "$1 …' failed")
+
+/** Returns the same object if nothing changed. */
+export function rememberOpenStarts({ openStarts }: WatchState, { tasks }: ClusterSnapshot): WatchState['openStarts'] {
+  if (!tasks) return openStarts
+
+  const shorten = (task: Task): Task => (task.exit ? { ...task, exit: withoutQemuArguments(task.exit) } : task)
+  const current = findOpenStarts(tasks).map(shorten)
+  return JSON.stringify(current) === JSON.stringify(openStarts ?? []) ? openStarts : current
+}
+
+export function judgeListedGuest(row: ListedGuest, { openStarts }: WatchState): GuestCondition {
+  const condition = judgeGuest(row)
+  if (condition !== 'works' || !openStarts?.length) return condition
+
+  const vmid = String(row.vmid)
+  const starts = openStarts.filter(({ id }) => id === vmid)
+  return starts.length === 0 ? condition : judgeGuest(markOpenStarts([row], starts)[0]!)
+}
+
+/** The starts that have failed although their guest works by now, as it does when its storage returns in time. */
+export function findLateBoots(state: WatchState, rows: readonly ListedGuest[]): Task[] {
+  return (state.openStarts ?? []).filter(({ id, node }) => {
+    const vmid = Number(id)
+    const row = rows.find((guest) => guest.vmid === vmid)
+    return row?.node === node && judgeListedGuest(row, state) === 'works'
+  })
+}
