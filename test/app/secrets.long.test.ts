@@ -14,6 +14,7 @@ import { readSecret } from '../../src/app/cli/read-secret.ts'
 import { words } from '../../src/app/runtime.ts'
 import { WebSignIn } from '../../src/cluster/access/web-sign-in.ts'
 import { parseRedisUrl } from '../../src/config.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { SecretBox } from '../../src/engine/jobs/secret-box.ts'
 import { CardStore } from '../../src/engine/messaging/outbox.ts'
@@ -69,7 +70,7 @@ function asker() {
     run: async ({ secret, step }) => {
       const password = await secret('ask', { purpose: 'root-password', label: 'the root password of pve3' })
       await step('use', async () => got.push(password.reveal()))
-      return {}
+      return { verified: known(got.length) }
     },
   })
   return { got, worker }

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { known } from '../../src/core/evidence/observed.ts'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
 import { CommandHarness, words } from './fixtures/harness.ts'
@@ -63,6 +64,8 @@ test('the card names the node on which HA has started the VM', async () => {
     return look()
   })
   expect(outcome).toEqual({
+    verified: known({ status: 'running', condition: 'works' }),
+    warnings: [],
     values: { guest: 'VM 100 (web1)', now: 'did-start {"node":"pve2"}' },
     fields: [{ name: 'Node', value: 'pve2' }],
   })

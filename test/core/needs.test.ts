@@ -40,6 +40,7 @@ const calls: Record<string, string[]> = {
   hostPower: ['POST /nodes/{node}/status'],
   wakeHost: ['POST /nodes/{node}/wakeonlan'],
   setWakeAddress: ['PUT /nodes/{node}/config'],
+  chronyState: ['GET /nodes/{node}/services/{service}/state'],
   restartChrony: ['POST /nodes/{node}/services/{service}/restart'],
   enterpriseRepositories: ['GET /nodes/{node}/apt/repositories'],
   addRepository: ['PUT /nodes/{node}/apt/repositories'],

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { describeRoles } from '../../src/cluster/access/describe.ts'
 import { accessClient, isApplied, isOurs, privilegesOf, rolesOn } from '../../src/cluster/access/granting.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Adds or removes entries of the access control list, and shows the roles that apply afterwards. */
@@ -59,6 +60,7 @@ export default defineWorker({
       const heldRoles = rolesOn({ acl, groups }, payload, path)
       const privileges = [...privilegesOf(heldRoles, all)].sort().join(', ')
       return {
+        verified: known(privileges),
         values: { who, path, roles: describeRoles(heldRoles, job.language, path) },
         fields: privileges === '' ? [] : [{ name: say('privileges'), value: privileges }],
       }

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { accessClient } from '../../src/cluster/access/granting.ts'
 import { directoryErrorCode } from '../../src/cluster/access/realms.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Adds a realm. The password for the directory is entered outside of the chat and sent only to Proxmox. */
@@ -23,7 +24,6 @@ export default defineWorker({
       done: 'Realm {realm} added. To see which users a sync would add: access realm test {realm}',
       words: {
         password: 'the password of {bind} on the directory server {server}',
-        left: 'Realm {realm} exists in domains.cfg',
         untried: 'The connection was not tested: this version of Proxmox VE cannot do it.',
       },
       refusals: {
@@ -38,7 +38,6 @@ export default defineWorker({
       done: 'Dominio {realm} agregado. Para ver qué usuarios agregaría una sincronización: access realm test {realm}',
       words: {
         password: 'la contraseña de {bind} en el servidor de directorio {server}',
-        left: 'El dominio {realm} existe en domains.cfg',
         untried: 'No se probó la conexión: esta versión de Proxmox VE no puede hacerlo.',
       },
       refusals: {
@@ -89,13 +88,10 @@ export default defineWorker({
     await change('add', { call: 'POST /access/domains', id: realm, isDone: isAdded, send: addRealm })
 
     return step('check', async () => {
-      if (!(await isAdded())) throw new Refused('not-there-after', { what: realm })
-      if (testsConnection) return { values: { realm } }
-      return { values: { realm }, warnings: [say('untried')] }
+      const isListed = await isAdded()
+      if (!isListed) throw new Refused('not-there-after', { what: realm })
+      if (testsConnection) return { verified: known({ isListed }), values: { realm } }
+      return { verified: known({ isListed }), values: { realm }, warnings: [say('untried')] }
     })
-  },
-  async leftovers({ payload, proxmox, say }) {
-    const exists = (await proxmox.accessRealms()).some(({ realm }) => realm === payload.realm)
-    return exists ? [say('left', { realm: payload.realm })] : []
   },
 })

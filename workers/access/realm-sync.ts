@@ -9,6 +9,7 @@ import {
   syncParams,
 } from '../../src/cluster/access/realms.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import type { Field } from '../../src/core/message.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -64,6 +65,10 @@ export default defineWorker({
           says: 'The sync would remove {who}, an account of Quorum itself, so nothing was changed.',
           hint: 'access realm test {realm}',
         },
+        'realm-still-there': {
+          says: 'The sync ended without an error, but {who} was not removed.',
+          hint: 'access list',
+        },
         'realm-not-there': {
           says: 'The sync ended without an error, but {who} is not among the users.',
           hint: 'access list',
@@ -98,6 +103,10 @@ export default defineWorker({
           says: 'La sincronización eliminaría {who}, una cuenta del propio Quorum, así que no se cambió nada.',
           hint: 'access realm test {realm}',
         },
+        'realm-still-there': {
+          says: 'La sincronización terminó sin error, pero no se eliminó {who}.',
+          hint: 'access list',
+        },
         'realm-not-there': {
           says: 'La sincronización terminó sin error, pero {who} no está entre los usuarios.',
           hint: 'access list',
@@ -125,7 +134,12 @@ export default defineWorker({
     if (seen === undefined) {
       const line = `access realm sync ${realm}${more} seen:${changesId(changes)}`
       const values = { realm, what: say('would', countChanges(changes)) }
-      return { values, fields: [...listChanges(changes), { name: say('next'), value: line }], warnings }
+      return {
+        verified: known(countChanges(changes)),
+        values,
+        fields: [...listChanges(changes), { name: say('next'), value: line }],
+        warnings,
+      }
     }
 
     await runTask('sync')
@@ -134,7 +148,16 @@ export default defineWorker({
       const existing = [...users.map(({ id }) => `user ${id}`), ...groups.map(({ group }) => `group ${group}`)]
       const missing = changes.adds.find((account) => !existing.includes(account))
       if (missing !== undefined) throw new Refused('realm-not-there', { who: missing })
-      return { values: { realm, what: say('did', countChanges(changes)) }, fields: listChanges(changes), warnings }
+
+      const remaining = changes.removes.find((account) => existing.includes(account))
+      if (remaining !== undefined) throw new Refused('realm-still-there', { who: remaining })
+
+      return {
+        verified: known({ accountCount: existing.length }),
+        values: { realm, what: say('did', countChanges(changes)) },
+        fields: listChanges(changes),
+        warnings,
+      }
     })
 
     /** Starts the Proxmox task for a dry run or the sync itself, and waits for it. */

@@ -12,6 +12,8 @@ import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts
 import { expiryChange, expiryIn } from '../../src/cluster/guests/expiry/expiry.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, guestButton, lockGuest, runTask, taskType } from '../../src/cluster/guests/guest-job.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Restores a backup over its stopped guest. Proxmox deletes the old disks first, so a cancelled job lets the restore end. */
@@ -67,11 +69,15 @@ export default defineWorker({
     })
 
     // The backup brings its own description, with a date that people may have changed or removed since.
-    await change('expiry', expiryChange(proxmox, guest, before.expiresAt))
+    const keepExpiry = expiryChange(proxmox, guest, before.expiresAt)
+    await change('expiry', keepExpiry)
 
     return step('check', async () => {
+      if (!(await keepExpiry.isDone())) throw new Refused('not-there-after', { what: words.guests.expires })
+
       const { name, status } = await proxmox.guestState(guest)
       return {
+        verified: known({ name, status }),
         values: { guest: guestTitle({ ...guest, name }) },
         fields: [{ name: words.labels.status, value: describeStatus(status, words) }],
         warnings: await warnOfMissingSettings(context, guest),

@@ -9,6 +9,7 @@ import {
 import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Restores a backup as a new guest, which stays stopped. */
@@ -40,6 +41,7 @@ export default defineWorker({
     const { payload, say, words } = context
     const guest = await restoreCopy(context)
     return {
+      verified: known(guest),
       values: { guest: guestTitle({ ...guest, name: payload.name }), node: guest.node },
       fields: [{ name: say('before'), value: say('sameAddress') }],
       warnings: await warnOfMissingSettings(context, guest),

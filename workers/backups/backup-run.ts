@@ -9,8 +9,11 @@ import {
   lockGuest,
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
+import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { formatSize } from '../../src/core/args.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { isWorking } from '../../src/core/evidence/guest-condition.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Backs up one guest with vzdump, to a file or to a Proxmox Backup Server. */
@@ -33,6 +36,10 @@ export default defineWorker({
     const { storage, mode, vmid } = payload
     const guest = await locateGuest(context)
 
+    // The other modes stop or pause the guest, and must bring it back.
+    const wasInterrupted =
+      mode !== 'snapshot' && (await step('find', async () => isWorking(await proxmox.guestState(guest)), 2))
+
     // By default Proxmox would delete older backups according to the retention of the storage.
     const params = { storage, mode, compress: 'zstd', 'notes-template': '{{guestname}}', remove: false }
     const { starttime } = await runTask(context, 'backup', {
@@ -47,11 +54,13 @@ export default defineWorker({
       if (!backup) throw new Refused('not-there-after', { what: `${words.guests.backup} (${storage})` })
 
       return {
+        verified: known(backup.volid),
         values: { guest: guestTitle(payload), storage },
         fields: [
           { name: words.guests.backup, value: backupId(backup) },
           { name: words.labels.size, value: formatSize(backup.size) },
         ],
+        warnings: wasInterrupted ? await warnUnlessWorking(context, [payload]) : [],
         actions: [guestButton('backup verify', vmid, words)],
       }
     })

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { backupNeeds } from '../../src/cluster/backups/backups.ts'
 import { jobMarker } from '../../src/cluster/guests/create/create-guest.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { moment } from '../../src/core/time.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -49,6 +50,7 @@ export default defineWorker({
 
       const nextRunSeconds = created['next-run']
       return {
+        verified: known(created.id),
         values: { id: created.id },
         fields: optionalField(words.guests.nextRun, nextRunSeconds && moment(nextRunSeconds * 1000, job)),
       }

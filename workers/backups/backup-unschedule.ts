@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Removes a backup job of Proxmox. Its backups stay. */
@@ -24,7 +25,8 @@ export default defineWorker({
   async run({ payload: { id }, proxmox, step, change }) {
     const isDone = async () => (await proxmox.backupJobs()).every((job) => job.id !== id)
     await change('remove', { call: 'DELETE /cluster/backup/{id}', id, isDone, send: () => proxmox.deleteBackupJob(id) })
-    if (!(await step('check', isDone))) throw new Refused('still-scheduled', { id })
-    return { values: { id } }
+    const isRemoved = await step('check', isDone)
+    if (!isRemoved) throw new Refused('still-scheduled', { id })
+    return { verified: known({ isRemoved }), values: { id } }
   },
 })

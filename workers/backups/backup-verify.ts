@@ -2,10 +2,13 @@ import { z } from 'zod'
 import { findSharedDevices, isolationParams } from '../../src/cluster/backups/isolation.ts'
 import { needsRoot, RestoreOrder, restoreCopy, restoreNeeds } from '../../src/cluster/backups/restore.ts'
 import { describeLeftGuests, isCreatedBy } from '../../src/cluster/guests/create/create-guest.ts'
+import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { hasAgent } from '../../src/cluster/guests/guest.ts'
 import { runTask, taskType, type WithSteps } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { isWorking } from '../../src/core/evidence/guest-condition.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { PveError } from '../../src/proxmox/errors.ts'
 import type { GuestRef } from '../../src/proxmox/port.ts'
@@ -38,6 +41,8 @@ export default defineWorker({
         booted: 'restored and booted',
         started: 'started, boot not verified',
         restored: 'restored, not started',
+        broken: 'restored, but it does not run',
+        copyState: 'The state of the copy after its start: {status}.',
         noAgent: 'It has no guest agent that could confirm the boot.',
         noAnswer: 'Its guest agent did not answer within {seconds} s: {reason}',
         shared: 'It would use the same devices or disks as the original: {keys}.',
@@ -59,6 +64,8 @@ export default defineWorker({
         booted: 'se restauró y arrancó',
         started: 'se inició, arranque sin verificar',
         restored: 'se restauró, no se inició',
+        broken: 'restaurado, pero no funciona',
+        copyState: 'Estado de la copia tras iniciarla: {status}.',
         noAgent: 'No tiene un guest agent que confirme el arranque.',
         noAnswer: 'Su guest agent no respondió en {seconds} s: {reason}',
         shared: 'Usaría los mismos dispositivos o discos que el original: {keys}.',
@@ -75,9 +82,11 @@ export default defineWorker({
 
     const { result, warnings } = await boot()
     await deleteCopy(context, guest, () => isCreatedBy(proxmox, guest, job.id), 1)
-    if (await isCreatedBy(proxmox, guest, job.id)) throw new Refused('still-set', { what: payload.name, vmid })
+    const isCopyLeft = await isCreatedBy(proxmox, guest, job.id)
+    if (isCopyLeft) throw new Refused('still-set', { what: payload.name, vmid })
 
     return {
+      verified: known({ result, isCopyLeft }),
       values: { original: payload.original, result },
       fields: [{ name: 'VMID', value: say('deleted', { vmid }) }],
       warnings,
@@ -112,7 +121,16 @@ export default defineWorker({
         type: taskType(guest, 'start'),
         send: () => proxmox.guestPower(guest, 'start'),
       })
-      return canAnswer ? step('boot', waitForAgent) : { result: say('started'), warnings: [say('noAgent')] }
+      return step('boot', canAnswer ? waitForAgent : () => describeSilentCopy(say('noAgent')))
+    }
+
+    async function describeSilentCopy(whySilent: string): Promise<{ result: string; warnings: string[] }> {
+      const state = await proxmox.guestState(guest)
+      if (isWorking(state)) return { result: say('started'), warnings: [whySilent] }
+      return {
+        result: say('broken'),
+        warnings: [say('copyState', { status: describeStatus(state.status, context.words) })],
+      }
     }
 
     async function waitForAgent() {
@@ -126,7 +144,7 @@ export default defineWorker({
 
       const addresses = await until(askAgent, { everyMs: 2000, withinMs: seconds * 1000 })
       if (addresses) return { result: say('booted'), warnings: [] }
-      return { result: say('started'), warnings: [say('noAnswer', { seconds, reason })] }
+      return describeSilentCopy(say('noAnswer', { seconds, reason }))
     }
   },
   async cleanUp(context, upids) {

@@ -1,8 +1,9 @@
 import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { fill } from '../../src/core/language.ts'
 import { leftOfParts } from '../../src/core/parts.ts'
-import { defineWorker, type JobRequest, type Worker } from '../../src/core/worker.ts'
+import { defineWorker, type JobRequest, type Outcome, type Worker } from '../../src/core/worker.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
 import type { Job } from '../../src/features/blueprints/step.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
@@ -56,6 +57,7 @@ export default defineWorker({
   },
   async run({ payload, proxmox, job, step, part, shows, say }) {
     const warnings: string[] = []
+    const readings: Outcome['verified'][] = []
     for (const [i, current] of payload.parts.entries()) {
       const name = numbered(current.title, i)
       await shows([{ name, value: say('running') }])
@@ -63,6 +65,7 @@ export default defineWorker({
       // Checked before the step starts and stored: after a crash, the step's own worker finds what it has created.
       const exists = await step('parts', () => existsAlready(proxmox, current), i + 1)
       if (exists) {
+        readings.push(known({ exists }))
         await shows([{ name, value: say('existed') }])
         continue
       }
@@ -70,10 +73,12 @@ export default defineWorker({
       const request = toJobRequest(current)
       const outcome = await part({ n: i + 1, of: payload.parts.length }, request)
       const done = fill(request.worker.text[job.language].done, outcome.values)
-      await shows([{ name, value: `${say('done')}: ${done}` }])
+      // A part whose result is unknown has a title that says so.
+      await shows([{ name, value: outcome.title ?? `${say('done')}: ${done}` }])
+      readings.push(outcome.verified)
       warnings.push(...(outcome.warnings ?? []))
     }
-    return { values: { name: payload.name, count: payload.parts.length }, warnings }
+    return { verified: known(readings), values: { name: payload.name, count: payload.parts.length }, warnings }
   },
   leftovers: ({ payload, ...rest }) => leftOfParts(payload.parts.map(toJobRequest), rest),
 })

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { cleanUpNoout } from '../../src/cluster/ceph/noout.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import type { Field } from '../../src/core/message.ts'
 import { leftOfParts } from '../../src/core/parts.ts'
 import { defineWorker, partJobId } from '../../src/core/worker.ts'
@@ -63,6 +64,7 @@ export default defineWorker({
     const { name } = payload
     const fields: Field[] = payload.drills.map(({ title }, i) => ({ name: numbered(title, i), value: say('waits') }))
     const warnings: string[] = []
+    let passedCount = 0
 
     for (const [i, expected] of payload.drills.entries()) {
       const field = fields[i]!
@@ -79,10 +81,11 @@ export default defineWorker({
         warnings.push(`${expected.title}: ${lines.join('; ')}`)
         break
       }
+      passedCount++
     }
 
     const result = say(warnings.length === 0 ? 'passed' : 'failed')
-    return { values: { name, result }, fields, warnings }
+    return { verified: known({ passedCount }), values: { name, result }, fields, warnings }
 
     /** Compares the report of a drill with what the blueprint expects. */
     function compare({ expect, within }: ExpectedDrill, report: DrillReport | undefined, id: string) {

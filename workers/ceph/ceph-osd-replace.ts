@@ -15,6 +15,7 @@ import {
 import { type ChosenDisk, describeDisk } from '../../src/cluster/ceph/setup/disks.ts'
 import { createOsdNeed } from '../../src/cluster/ceph/setup/osds.ts'
 import { formatSize } from '../../src/core/args.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import type { Field } from '../../src/core/message.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -99,8 +100,8 @@ export default defineWorker({
     await destroyOsd(context)
     await shows(oldDiskFields)
     if (method !== 'add-first') await addNewDisk('osd')
-    await step('recover', () => waitUntilWhole(context))
-    return { values: { osdId, node } }
+    const redundancy = await step('recover', () => waitUntilWhole(context))
+    return { verified: known(redundancy), values: { osdId, node } }
 
     async function addNewDisk(stepName: 'addFirst' | 'osd'): Promise<void> {
       const disk = newDisk === 'to-be-inserted' ? await step('insert', askForDisk) : newDisk

@@ -19,6 +19,7 @@ import { terminalNeed } from '../../src/cluster/nodes/packages/install-packages.
 import { installRefusals } from '../../src/cluster/nodes/packages/texts.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known, observe } from '../../src/core/evidence/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -126,8 +127,14 @@ export default defineWorker({
       if (!status) throw new Refused('ceph-not-answering')
 
       const checks = listCountedChecks(status).map(({ message }) => message)
+      if (!['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'].includes(status.health)) checks.push(status.health)
       if (checks.length > 0) warnings.push(say('reports', { checks: checks.join('; ') }))
-      return { values: { storage, upCount: status.upOsdCount, osdCount: status.osdCount }, fields, warnings }
+      return {
+        verified: known(status.health),
+        values: { storage, upCount: status.upOsdCount, osdCount: status.osdCount },
+        fields,
+        warnings,
+      }
     })
   },
   async leftovers({ proxmox, results, say }) {
@@ -138,15 +145,17 @@ export default defineWorker({
     const names = members.map(({ name }) => name).sort()
     const nodes = await requestEach(names, async (name) => ({
       name,
-      ceph: await proxmox.cephState(name).catch(() => ({ state: 'unknown' as const })),
+      ceph: await observe(proxmox.cephState(name)),
     }))
 
     const lines: string[] = []
-    const installed = nodes.filter(({ ceph }) => ceph.state !== 'unknown' && ceph.state !== 'not-installed')
+    const installed = nodes.filter(({ ceph }) => ceph.isKnown && ceph.value.state !== 'not-installed')
     if (installed.length > 0) lines.push(say('installed', { nodes: installed.map(({ name }) => name).join(', ') }))
-    const unread = nodes.filter(({ ceph }) => ceph.state === 'unknown')
+    const unread = nodes.filter(({ ceph }) => !ceph.isKnown)
     if (unread.length > 0) lines.push(say('unknown', { nodes: unread.map(({ name }) => name).join(', ') }))
-    const status = nodes.map(({ ceph }) => ceph).find((ceph) => ceph.state === 'running')?.status
+    const status = nodes
+      .flatMap(({ ceph }) => (ceph.isKnown ? [ceph.value] : []))
+      .find((ceph) => ceph.state === 'running')?.status
     if (status) lines.push(say('created', { monitorCount: status.monitors.length, osdCount: status.osdCount }))
     return lines
   },

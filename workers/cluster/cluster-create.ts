@@ -3,9 +3,11 @@ import { refuseForeignLinks, wrongHostsEntry } from '../../src/cluster/nodes/mem
 import { completeLinks } from '../../src/cluster/nodes/membership/links.ts'
 import { logInAsRoot, readFailure, readRootPassword } from '../../src/cluster/nodes/root-login.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known, type Observed, observe } from '../../src/core/evidence/observed.ts'
 import { membershipChanges, membershipWithinMs } from '../../src/core/expected.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import type { ClusterStatus } from '../../src/proxmox/port.ts'
 
 /** Corosync and pmxcfs restart; until then the API refuses tokens. */
 const quorumWithinMs = 120_000
@@ -92,9 +94,11 @@ export default defineWorker({
         send: () => host.createCluster({ clustername: name, ...links }),
       })
 
+      let status: Observed<ClusterStatus> | undefined
       const checkQuorum = async () => {
-        const status = await proxmox.clusterStatus().catch(() => undefined)
-        if (status?.cluster?.quorate && status.cluster.name === name) return true
+        status = await observe(proxmox.clusterStatus())
+        const cluster = status.isKnown ? status.value.cluster : undefined
+        if (cluster?.quorate && cluster.name === name) return true
 
         const failure = await readFailure(host, upid)
         if (failure !== undefined) throw new Refused('create-failed', { name, first }, { raw: failure })
@@ -103,9 +107,10 @@ export default defineWorker({
 
       return await step('quorum', async () => {
         const isQuorate = await until(checkQuorum, { everyMs: 1000, withinMs: quorumWithinMs })
+        if (status?.isKnown === false) return { verified: status }
         if (!isQuorate) throw new Refused('create-no-quorum', { name, first, seconds: quorumWithinMs / 1000 })
 
-        return { values: { name, first }, warnings: payload.more ? [] : [say('alone')] }
+        return { verified: known({ isQuorate }), values: { name, first }, warnings: payload.more ? [] : [say('alone')] }
       })
     } finally {
       await host.close()

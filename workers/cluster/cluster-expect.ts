@@ -2,7 +2,8 @@ import { z } from 'zod'
 import { pasteTimes, refuseIfPowered } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { askToPaste } from '../../src/cluster/nodes/paste.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
+import { isUp, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -54,10 +55,10 @@ export default defineWorker({
     await step('check', () => refuseIfPowered(drills, offline))
 
     const findQuorum = async (): Promise<ClusterStatus | undefined> => {
-      const status = await proxmox.clusterStatus({ avoid: offline }).catch(() => undefined)
-      const returned = status?.members.find(({ name, online }) => online && offline.includes(name))
+      const status = await proxmox.clusterStatus({ avoid: offline })
+      const returned = status.members.find((member) => isUp(member) && offline.includes(member.name))
       if (returned) throw new Refused('votes-changed', { node: returned.name })
-      return status?.cluster?.quorate ? status : undefined
+      return status.cluster?.quorate ? status : undefined
     }
 
     return step('wait', async () => {
@@ -68,6 +69,7 @@ export default defineWorker({
 
       const online = listUpNodes(status.members)
       return {
+        verified: known(online),
         values: { online: online.sort().join(', ') },
         warnings: [say('temporary'), say('returning')],
         actions: offline

@@ -8,6 +8,7 @@ import {
 } from '../../src/cluster/nodes/membership/joined-node.ts'
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { startJoin } from '../../src/cluster/nodes/membership/start-join.ts'
+import { bestEffort, known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /**
@@ -114,7 +115,7 @@ export default defineWorker({
       const node = needsCertificate ? await createCertificate(context, names, { task, failure }) : afterJoin
 
       // Without this, the new node could not stand in for the others until the next minute.
-      await proxmox.learnNodes().catch(() => {})
+      await bestEffort(proxmox.learnNodes(), 'it is repeated every minute')
       await shows([{ name: say('fingerprint', { node: host }), value: node.fingerprint ?? '' }])
 
       const warnings: string[] = []
@@ -128,14 +129,19 @@ export default defineWorker({
       if (!node.shown) warnings.push(say('unproven', { host }))
       if (root.isPinned({ host, cluster: job.cluster })) warnings.push(say('pin', { host, by: membership.by }))
 
-      return { values: { host, cluster: membership.cluster, by: membership.by }, warnings }
+      return {
+        verified: known({ membership, node }),
+        values: { host, cluster: membership.cluster, by: membership.by },
+        warnings,
+      }
     } finally {
       await task?.client.close()
     }
   },
   async leftovers({ payload: { host }, proxmox, say }) {
     const membership = await readMembership(proxmox, host)
-    if (!membership?.listed) return []
+    if (!membership) return []
+    if (!membership.listed) return [{ undone: 'join' }]
 
     const state = say(membership.online ? 'on' : 'off')
     return [say('listed', { host, cluster: membership.cluster, state })]

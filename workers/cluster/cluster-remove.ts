@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/nodes/root-login.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { membershipChanges, membershipWithinMs } from '../../src/core/expected.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -93,7 +94,11 @@ export default defineWorker({
       const checkGone = async () => (await isGone([node, actingNode])) || undefined
       const isRemoved = await until(checkGone, { everyMs: 1000, withinMs: goneWithinMs })
       if (!isRemoved) throw new Refused('still-listed', { node, by: confirmingNode, seconds: goneWithinMs / 1000 })
-      return { values: { node, cluster }, warnings: [say('alive', { node }), say('folder', { node })] }
+      return {
+        verified: known({ isRemoved }),
+        values: { node, cluster },
+        warnings: [say('alive', { node }), say('folder', { node })],
+      }
     })
   },
   async leftovers({ payload: { node }, proxmox, say }) {

@@ -4,6 +4,7 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, diskNeeds, GuestId, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -36,8 +37,9 @@ export default defineWorker({
     })
 
     return step('check', async () => {
-      if (await findVolume(proxmox, guest.node, volid)) throw new Refused('still-set', { what: volid, vmid })
-      return { values: { guest: guestTitle(payload), volid } }
+      const isListed = (await findVolume(proxmox, guest.node, volid)) !== undefined
+      if (isListed) throw new Refused('still-set', { what: volid, vmid })
+      return { verified: known({ isListed }), values: { guest: guestTitle(payload), volid } }
     })
   },
   leftovers: describeGuestNow,

@@ -12,6 +12,7 @@ import {
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -51,7 +52,7 @@ export default defineWorker({
         throw new Refused('not-there-after', { what: `${disk}: ${format}` })
       }
 
-      return { values: { guest: guestTitle(payload), disk, storage } }
+      return { verified: known(moved.volid), values: { guest: guestTitle(payload), disk, storage } }
     })
   },
   leftovers: async (context) => [...(await describeGuestNow(context)), ...(await describeLeftCopies(context))],

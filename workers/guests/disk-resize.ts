@@ -3,6 +3,7 @@ import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, diskNeeds, GuestId, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { formatSize } from '../../src/core/args.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -26,8 +27,9 @@ export default defineWorker({
   },
   async run(context) {
     const { payload, say, words } = context
-    await growDisk(context, await locateGuest(context), payload)
+    const bytes = await growDisk(context, await locateGuest(context), payload)
     return {
+      verified: known(bytes),
       values: { guest: guestTitle(payload), disk: payload.disk, size: formatSize(payload.bytes) },
       fields: optionalField(words.guests.nextStep, payload.kind === 'qemu' && say('inside')),
     }

@@ -2,6 +2,7 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { BulkOrder, listNames } from '../../src/cluster/guests/selection.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { type MessageError, optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
@@ -97,6 +98,7 @@ export default defineWorker({
     const counts = { done: guests.length - rows.length, count: guests.length }
     const result = say(skipped.length === guests.length ? 'nothing' : 'count', counts)
     const outcome: Outcome = {
+      verified: known(results),
       values: { title, result },
       fields: optionalField(say('skipped'), listNames(skipped, words)),
     }

@@ -5,6 +5,7 @@ import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { configNeeds, GuestId, locateGuest, lockGuest, rebootButtons } from '../../src/cluster/guests/guest-job.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { findGuest } from '../../src/core/guests/find.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -54,11 +55,13 @@ export default defineWorker({
       ])
       if (missing) throw new Refused('not-there-after', { what: `${missing.label}: ${missing.after}` })
 
+      const verified = known({ status, pendingKeys: pending.map(({ key }) => key) })
       const values = { guest: guestTitle(payload) }
-      if (status === 'stopped') return { values }
+      if (status === 'stopped') return { verified, values }
 
       const isPending = ({ key }: ConfigChange) => isCloudInitKey(key) || pending.some((entry) => entry.key === key)
       return {
+        verified,
         values,
         fields: changes.map((setting) => ({
           name: setting.label,

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** How long the cluster may list a guest after it was deleted. */
@@ -79,10 +80,10 @@ export default defineWorker({
         const isListed = guests.some((guest) => guest.vmid === vmid && guest.node === node && guest.name === name)
         return isListed ? undefined : true
       }
-      if (!(await until(isGone, { everyMs: 1000, withinMs: goneWithinMs }))) {
-        throw new Refused('still-there', { name, vmid })
-      }
-      return { values: { guest: guestTitle(payload) } }
+      const isDeleted = await until(isGone, { everyMs: 1000, withinMs: goneWithinMs })
+      if (!isDeleted) throw new Refused('still-there', { name, vmid })
+
+      return { verified: known({ isDeleted }), values: { guest: guestTitle(payload) } }
     })
   },
   async leftovers({ payload, proxmox, say }) {

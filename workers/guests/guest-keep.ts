@@ -4,6 +4,7 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { GuestId, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { type ChangeEffect, defineWorker } from '../../src/core/worker.ts'
 import type { GuestRef, ProxmoxWriter } from '../../src/proxmox/port.ts'
 
@@ -39,11 +40,16 @@ export default defineWorker({
     await change('change', effect)
 
     return step('check', async () => {
-      if (!(await effect.isDone())) throw new Refused('not-there-after', { what: words.guests.expires })
+      const hasDate = await effect.isDone()
+      if (!hasDate) throw new Refused('not-there-after', { what: words.guests.expires })
       // A restore could bring the old date back into the description, and with it the old question.
       await expiries.forget(job.cluster, { vmid, snapshot })
       const what = snapshot === undefined ? guestTitle(payload) : `${guestTitle(payload)}: snapshot ${snapshot}`
-      return { values: { what }, fields: await scheduleExpiry(context, payload, snapshot) }
+      return {
+        verified: known({ hasDate }),
+        values: { what },
+        fields: await scheduleExpiry(context, payload, snapshot),
+      }
     })
   },
 })

@@ -2,6 +2,8 @@ import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, guestButton, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { migrateGuest } from '../../src/cluster/guests/migration.ts'
+import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Migrates a guest that HA does not manage, and reads its state from the new node. */
@@ -21,25 +23,27 @@ export default defineWorker({
     en: {
       steps: { find: 'Find its node', move: 'Migrate it', check: 'Check it on the new node' },
       done: '{guest} migrated to {target}',
-      words: { stopped: 'It is not running there.' },
     },
     es: {
       steps: { find: 'Buscar su nodo', move: 'Migrar', check: 'Comprobar en el nodo nuevo' },
       done: '{guest} migró a {target}',
-      words: { stopped: 'Ahí no está en ejecución.' },
     },
   },
   async run(context) {
-    const { payload, proxmox, step, say, words } = context
+    const { payload, proxmox, step, words } = context
     const { target, running } = payload
     const guest = await locateGuest(context)
     // It is there already if Redis has lost the steps of an earlier run.
     if (guest.node !== target) await migrateGuest(context, guest, payload)
     return step('check', async () => {
       const { status } = await proxmox.guestState({ ...guest, node: target })
-      const values = { guest: guestTitle(payload), target }
-      if (!running || status !== 'stopped') return { values }
-      return { values, warnings: [say('stopped')], actions: [guestButton('vm start', guest.vmid, words)] }
+      const hasStopped = running && status === 'stopped'
+      return {
+        verified: known(status),
+        values: { guest: guestTitle(payload), target },
+        warnings: running ? await warnUnlessWorking(context, [payload]) : [],
+        actions: hasStopped ? [guestButton('vm start', guest.vmid, words)] : [],
+      }
     })
   },
   leftovers: describeGuestNow,

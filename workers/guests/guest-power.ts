@@ -2,9 +2,17 @@ import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, lockGuest, taskType } from '../../src/cluster/guests/guest-job.ts'
 import { type PowerAction, stateAfter } from '../../src/cluster/guests/power-command.ts'
+import {
+  type ConditionReading,
+  isInTransition,
+  judgeState,
+  readCondition,
+  warnOfCondition,
+} from '../../src/cluster/guests/read-condition.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker, type Outcome } from '../../src/core/worker.ts'
-import type { GuestState, Proxmox } from '../../src/proxmox/port.ts'
 
 const actions = Object.keys(stateAfter) as [PowerAction, ...PowerAction[]]
 
@@ -24,6 +32,9 @@ const haTimeoutMs = 180_000
 const rebootTimeoutMs = 60_000
 /** A resumed VM repeats the write that failed, and freezes again within this time if that still fails. */
 const freezesAgainMs = 4000
+
+/** A guest in one of these has a process that does not work. */
+const unstartable: readonly GuestCondition[] = ['halted', 'frozen', 'start-failed', 'unfamiliar']
 
 /**
  * Changes the power state of a guest and reads it back. For a guest that HA manages, the Proxmox task only passes on the
@@ -54,6 +65,7 @@ export default defineWorker({
         'did-suspend': 'paused',
         'did-resume': 'resumed',
         waiting: 'is waiting for HA',
+        notWorking: 'is not running normally',
         late: 'HA has accepted the request but not carried it out yet. See: why {vmid}',
       },
       refusals: {
@@ -76,6 +88,7 @@ export default defineWorker({
         'did-suspend': 'quedó en pausa',
         'did-resume': 'se reanudó',
         waiting: 'espera a HA',
+        notWorking: 'no funciona con normalidad',
         late: 'HA aceptó la solicitud, pero todavía no la cumplió. Mira: why {vmid}',
       },
       refusals: {
@@ -90,18 +103,30 @@ export default defineWorker({
   async run({ payload, proxmox, job, step, effect, follow, until, say, words }) {
     const { vmid, kind, name, action, timeoutSeconds, force } = payload
 
-    const { node, isSkipped, wasFrozen } = await step('find', async () => {
-      const guest = await findSameGuest(proxmox, payload, job.cluster)
-      const needsStatus = payload.maySkip || action === 'resume'
-      const status = needsStatus ? (await proxmox.guestState(guest)).status : undefined
-      const hasNothingToDo = status === (action === 'start' ? 'running' : 'stopped')
+    const guest = guestTitle(payload)
+    const wanted = stateAfter[action]
+
+    const found = await step('find', async () => {
+      const { node } = await findSameGuest(proxmox, payload, job.cluster)
+      const needsState = payload.maySkip || action === 'resume'
+      if (!needsState) return { node }
+
+      const place = { node, kind, vmid }
+      const before =
+        action === 'start' ? await readCondition(proxmox, place) : judgeState(await proxmox.guestState(place))
+      const hasNothingToDo = before.condition === (action === 'start' ? 'works' : 'stopped')
       return {
-        node: guest.node,
+        node,
+        before,
         isSkipped: payload.maySkip === true && hasNothingToDo,
-        wasFrozen: status === 'io-error',
+        wasFrozen: before.condition === 'frozen',
       }
     })
-    if (isSkipped) return { isSkipped }
+    const { node, before, isSkipped, wasFrozen } = found
+    if (isSkipped) return { verified: known(found), isSkipped }
+
+    // Proxmox would answer that it is already running.
+    if (action === 'start' && before && unstartable.includes(before.condition)) return describeResult(before, node)
 
     const upid = await effect('act', {
       node,
@@ -111,8 +136,6 @@ export default defineWorker({
     })
     const end = await follow('act', upid)
 
-    const guest = guestTitle(payload)
-    const wanted = stateAfter[action]
     // The task type tells whether HA took it over. The HA configuration may have changed since.
     const isDoneByHa = (upid.split(':')[5] ?? '').startsWith('ha')
 
@@ -120,70 +143,74 @@ export default defineWorker({
       if (isDoneByHa) return waitForHa()
 
       if (wasFrozen) await checkNotFrozenAgain()
-      if (action === 'reboot') await waitForReboot()
-      else await checkState()
-      return { values: { guest, now: say(`did-${action}`, { node }) } }
+      return describeResult(action === 'reboot' ? await waitForReboot() : await checkState(), node)
     })
 
-    async function waitForHa(): Promise<Outcome> {
-      const withinMs = haTimeoutMs + (timeoutSeconds ?? 0) * 1000
-      const finalNode = await until(() => findNodeWithState(proxmox, payload, wanted), { everyMs: 2000, withinMs })
-      if (finalNode === undefined) return { values: { guest, now: say('waiting') }, warnings: [say('late', { vmid })] }
-
+    function describeResult(reading: ConditionReading, finalNode: string): Outcome {
+      const warnings = wanted === 'running' ? warnOfCondition({ job, words }, payload, reading) : []
+      const now = warnings.length > 0 ? say('notWorking') : say(`did-${action}`, { node: finalNode })
       const fields = finalNode === node ? [] : [{ name: words.labels.node, value: finalNode }]
-      return { values: { guest, now: say(`did-${action}`, { node: finalNode }) }, fields }
+      return { verified: known(reading), values: { guest, now }, fields, warnings }
     }
 
-    async function waitForReboot(): Promise<void> {
-      const checkUptime = () => hasRebooted(proxmox, { node, kind, vmid }, end.starttime)
-      const isBack = await until(checkUptime, { everyMs: 1000, withinMs: rebootTimeoutMs })
-      if (!isBack) throw new Refused('not-back', { name, vmid })
+    async function waitForHa(): Promise<Outcome> {
+      let latest: ConditionReading | undefined
+      const findResult = async (): Promise<Outcome | undefined> => {
+        // HA may start it on another node.
+        const place = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
+        if (!place) return undefined
+
+        latest =
+          wanted === 'running' ? await readCondition(proxmox, place) : judgeState(await proxmox.guestState(place))
+        const hasEnded = wanted === 'running' ? hasStartEnded(latest) : latest.condition === wanted
+        return hasEnded ? describeResult(latest, place.node) : undefined
+      }
+
+      const result = await until(findResult, { everyMs: 2000, withinMs: haTimeoutMs + (timeoutSeconds ?? 0) * 1000 })
+      return (
+        result ?? { verified: known(latest), values: { guest, now: say('waiting') }, warnings: [say('late', { vmid })] }
+      )
+    }
+
+    async function waitForReboot(): Promise<ConditionReading> {
+      const findRestart = async (): Promise<ConditionReading | undefined> => {
+        const { uptime } = await proxmox.guestState({ node, kind, vmid })
+        const isOldProcess = uptime > (await proxmox.nodeTime(node)) - end.starttime
+        if (isOldProcess) return undefined
+
+        const reading = await readCondition(proxmox, { node, kind, vmid })
+        return hasStartEnded(reading) ? reading : undefined
+      }
+
+      const reading = await until(findRestart, { everyMs: 1000, withinMs: rebootTimeoutMs })
+      if (!reading) throw new Refused('not-back', { name, vmid })
+      return reading
     }
 
     async function checkNotFrozenAgain(): Promise<void> {
-      const findFreeze = async () => (await proxmox.guestState({ node, kind, vmid })).status === 'io-error' || undefined
+      const findFreeze = async () =>
+        judgeGuest(await proxmox.guestState({ node, kind, vmid })) === 'frozen' || undefined
       const isFrozen = await until(findFreeze, { everyMs: 1000, withinMs: freezesAgainMs })
       if (isFrozen) throw new Refused('frozen-again', { name, vmid })
     }
 
-    async function checkState(): Promise<void> {
-      const state = await proxmox.guestState({ node, kind, vmid })
-      const hasWantedState = action === 'resume' ? state.status === 'running' : isInState(wanted, state)
-      if (!hasWantedState) throw new Refused('not-there-after', { what: `${guest}: ${words.guestStates[wanted]}` })
+    async function checkState(): Promise<ConditionReading> {
+      const reading = judgeState(await proxmox.guestState({ node, kind, vmid }))
+      if (hasFailed(action, reading))
+        throw new Refused('not-there-after', { what: `${guest}: ${words.guestStates[wanted]}` })
+      return reading
     }
   },
   leftovers: describeGuestNow,
 })
 
-type PowerState = (typeof stateAfter)[PowerAction]
-
-/** A VM that is starting or paused counts as running: it has a process on its node. */
-const isInState = (wanted: PowerState, { status }: GuestState) =>
-  wanted === 'running' ? !['stopped', 'unknown', 'io-error'].includes(status) : status === wanted
-
-/** The node on which the guest is in the wanted state, if it is by now. HA may have started it elsewhere. */
-async function findNodeWithState(
-  proxmox: Proxmox,
-  { vmid, kind }: { vmid: number; kind: 'qemu' | 'lxc' },
-  wanted: PowerState,
-): Promise<string | undefined> {
-  try {
-    const { guests } = await proxmox.resources()
-    const guest = guests.find((candidate) => candidate.vmid === vmid)
-    if (!guest) return undefined
-    return isInState(wanted, await proxmox.guestState({ node: guest.node, kind, vmid })) ? guest.node : undefined
-  } catch {
-    return undefined
-  }
+/** Whether the action had no effect. A guest that was started and does not work gets a warning instead, which names its state. */
+function hasFailed(action: PowerAction, { condition }: ConditionReading): boolean {
+  if (action === 'resume') return condition !== 'works'
+  if (stateAfter[action] === 'running') return ['stopped', 'unknown', 'frozen'].includes(condition)
+  return condition !== stateAfter[action]
 }
 
-/** True if the guest runs and was started after `since`, in seconds on the clock of its node. */
-async function hasRebooted(
-  proxmox: Proxmox,
-  guest: { node: string; kind: 'qemu' | 'lxc'; vmid: number },
-  since: number,
-): Promise<true | undefined> {
-  const state = await proxmox.guestState(guest)
-  const now = await proxmox.nodeTime(guest.node)
-  return state.status === 'running' && state.uptime <= now - since ? true : undefined
-}
+/** Whether a start has come to a result, good or bad. */
+const hasStartEnded = (reading: ConditionReading): boolean =>
+  reading.condition !== 'stopped' && reading.condition !== 'unknown' && !isInTransition(reading)

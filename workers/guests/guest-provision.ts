@@ -17,9 +17,10 @@ import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { createNeeds, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { fill } from '../../src/core/language.ts'
 import { defineWorker } from '../../src/core/worker.ts'
-import storageDownload, { downloadEffect } from '../storage/storage-download.ts'
+import storageDownload, { describeLeftFile, downloadEffect } from '../storage/storage-download.ts'
 
 /** Creates a guest that needs no installation: a VM from a cloud image, or a container from a template. */
 export default defineWorker({
@@ -92,22 +93,27 @@ export default defineWorker({
 
     const fields = await scheduleExpiry(context, { ...guest, name })
     if (diskBytes !== undefined) await growDisk(context, guest, { disk: 'scsi0', bytes: diskBytes })
-    if (!payload.start) return { values, fields, actions: [guestButton('vm start', vmid, words)] }
+    if (!payload.start)
+      return { verified: known(guest), values, fields, actions: [guestButton('vm start', vmid, words)] }
 
     await startNewGuest(context, guest)
     return step('address', async () => {
       const address = payload.address ?? (await waitForAddress(context, guest))
+      const started = await describeStartedGuest(context, guest, { address, user })
+      if (address === undefined && started.warnings.length === 0)
+        started.warnings.push(fill(words.newGuest.noAddress, { name, vmid }))
+
       return {
+        ...started,
         values,
-        fields: [...fields, ...(await describeStartedGuest(context, guest, { address, user }))],
-        warnings: address === undefined ? [fill(words.newGuest.noAddress, { name, vmid })] : [],
+        fields: [...fields, ...started.fields],
         actions: [guestButton('vm show', vmid, words)],
       }
     })
   },
   async leftovers(context) {
     const { download } = context.payload
-    const files = download ? await storageDownload.leftovers!({ ...context, payload: download, say: String }) : []
+    const files = download ? await describeLeftFile(context.proxmox, download, 'download') : []
     return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.words), ...files]
   },
 })

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { GuestId, locateGuest } from '../../src/cluster/guests/guest-job.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ReplicationRun } from '../../src/proxmox/replies/health.ts'
 
@@ -94,7 +95,7 @@ export default defineWorker({
       if (!ended) throw new Refused('replication-slow', { minutes: waitMinutes })
       if (ended.hasFailed) throw new Refused('replication-failed', { node, id }, { raw: ended.error })
 
-      return { values: { guest: guestTitle(payload), target: ended.target } }
+      return { verified: known(ended.lastTrySeconds), values: { guest: guestTitle(payload), target: ended.target } }
     })
   },
 })

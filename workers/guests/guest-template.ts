@@ -8,6 +8,7 @@ import {
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 const conversionTimeoutMs = 120_000
@@ -49,7 +50,11 @@ export default defineWorker({
         throw new Refused('not-there-after', { what: `${guestTitle(payload)}: ${words.guestStates.template}` })
       }
 
-      return { values: { guest: guestTitle(payload) }, actions: [guestButton('vm clone', guest.vmid, words)] }
+      return {
+        verified: known({ isConverted }),
+        values: { guest: guestTitle(payload) },
+        actions: [guestButton('vm clone', guest.vmid, words)],
+      }
     })
   },
   leftovers: describeGuestNow,

@@ -3,6 +3,7 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, locateGuest, lockGuest, rebootButtons } from '../../src/cluster/guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/nodes/root-login.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Removes a key from the configuration of a guest that Proxmox lets only root@pam remove: a lock, or a device of the node. */
@@ -52,13 +53,19 @@ export default defineWorker({
     }
 
     return step('check', async () => {
-      if (!(await isDone())) throw new Refused('still-set', { what: key, vmid: guest.vmid })
+      const isRemoved = await isDone()
+      if (!isRemoved) throw new Refused('still-set', { what: key, vmid: guest.vmid })
 
       const values = { guest: guestTitle(payload), key }
       const pendingChanges = await proxmox.pendingChanges(guest)
-      if (!pendingChanges.some((pending) => pending.key === key)) return { values }
+      if (!pendingChanges.some((pending) => pending.key === key)) return { verified: known({ isRemoved }), values }
 
-      return { values, warnings: [say('pending', values)], actions: rebootButtons(guest.vmid, words) }
+      return {
+        verified: known({ isRemoved }),
+        values,
+        warnings: [say('pending', values)],
+        actions: rebootButtons(guest.vmid, words),
+      }
     })
   },
   leftovers: describeGuestNow,

@@ -11,6 +11,7 @@ import {
 } from '../../src/cluster/guests/guest-job.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -53,8 +54,10 @@ export default defineWorker({
     })
 
     return step('check', async () => {
-      if (!(await readGuestSnapshot(proxmox, guest, snapshot))) throw new Refused('not-there-after', { what: snapshot })
+      const taken = await readGuestSnapshot(proxmox, guest, snapshot)
+      if (!taken) throw new Refused('not-there-after', { what: snapshot })
       return {
+        verified: known(taken.takenAt),
         values: { guest: guestTitle(payload), snapshot },
         fields: await scheduleExpiry(context, payload, snapshot),
         actions: [commandButton(`vm rollback ${guest.vmid} ${snapshot}`, words.guests.buttons['vm rollback'])],

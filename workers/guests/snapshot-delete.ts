@@ -10,6 +10,7 @@ import {
 } from '../../src/cluster/guests/guest-job.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Deletes a snapshot. The present state of the guest does not change. */
@@ -35,7 +36,8 @@ export default defineWorker({
     const guest = await locateGuest(context)
 
     const exists = async () => (await readGuestSnapshot(proxmox, guest, snapshot)) !== undefined
-    if (!(await step('delete', exists))) return { values, isSkipped: true }
+    const wasListed = await step('delete', exists)
+    if (!wasListed) return { verified: known({ wasListed }), values, isSkipped: true }
 
     await runTask(context, 'delete', {
       guest,
@@ -43,8 +45,9 @@ export default defineWorker({
       send: () => proxmox.deleteSnapshot(guest, snapshot),
     })
 
-    if (await step('check', exists)) throw new Refused('still-set', { what: snapshot, vmid })
-    return { values }
+    const isListed = await step('check', exists)
+    if (isListed) throw new Refused('still-set', { what: snapshot, vmid })
+    return { verified: known({ isListed }), values }
   },
   leftovers: describeGuestNow,
 })

@@ -10,8 +10,10 @@ import {
   runTask,
   taskType,
 } from '../../src/cluster/guests/guest-job.ts'
+import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** The task ends before the guest has started, and its configuration can stay locked for 30 s. */
@@ -27,16 +29,14 @@ export default defineWorker({
     en: {
       steps: { find: 'Find its node', rollback: 'Roll back', check: 'Check its state' },
       done: '{guest} rolled back to {snapshot}',
-      words: { notStarted: 'It did not start again.' },
     },
     es: {
       steps: { find: 'Buscar su nodo', rollback: 'Revertir', check: 'Comprobar su estado' },
       done: '{guest} se revirtió a {snapshot}',
-      words: { notStarted: 'No volvió a iniciarse.' },
     },
   },
   async run(context) {
-    const { payload, proxmox, step, until, say, words } = context
+    const { payload, proxmox, step, until, words } = context
     const { snapshot, start } = payload
     const guest = await locateGuest(context)
 
@@ -47,14 +47,18 @@ export default defineWorker({
       const target = await readGuestSnapshot(proxmox, guest, snapshot)
       if (!target?.isCurrent) throw new Refused('not-there-after', { what: snapshot })
 
-      const isRunning = async () => (await proxmox.guestState(guest)).status === 'running' || undefined
-      if (start) await until(isRunning, { everyMs: 1000, withinMs: startTimeoutMs })
+      const hasProcess = async () => (await proxmox.guestState(guest)).status !== 'stopped' || undefined
+      if (start) await until(hasProcess, { everyMs: 1000, withinMs: startTimeoutMs })
+
+      // A snapshot with memory starts the VM by itself.
+      const warnings = start || target.hasMemory ? await warnUnlessWorking(context, [payload]) : []
 
       const { status } = await proxmox.guestState(guest)
       return {
+        verified: known(status),
         values: { guest: guestTitle(payload), snapshot },
         fields: [{ name: words.labels.status, value: describeStatus(status, words) }],
-        warnings: start && status === 'stopped' ? [say('notStarted')] : [],
+        warnings,
         actions: status === 'stopped' ? [guestButton('vm start', guest.vmid, words)] : [],
       }
     })

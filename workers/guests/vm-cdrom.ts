@@ -3,6 +3,7 @@ import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { rebootButtons } from '../../src/cluster/guests/guest-job.ts'
 import { bootOrderWith, discIn, isMissingFromBootOrder, noDisc } from '../../src/cluster/storage/cdrom.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -116,6 +117,7 @@ export default defineWorker({
       const pendingKeys = (await proxmox.pendingChanges(guest)).map(({ key }) => key)
       const isBootOrderPending = addsToBootOrder && pendingKeys.includes('boot')
       return {
+        verified: known(discIn(config, drive)),
         values: {
           guest: guestTitle({ vmid, name, kind: 'qemu' }),
           drive,

@@ -2,6 +2,7 @@ import { CloneOrder, cloneGuest, cloneNeeds } from '../../src/cluster/guests/cre
 import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Clones a guest or template. */
@@ -29,9 +30,10 @@ export default defineWorker({
   },
   async run(context) {
     const { payload, say, words } = context
-    const { kind, vmid, node } = await cloneGuest(context)
+    const clone = await cloneGuest(context)
+    const { kind, vmid, node } = clone
     const values = { guest: guestTitle({ kind, vmid, name: payload.name }), created: say(kind), node }
-    return { values, actions: [guestButton('vm start', vmid, words)] }
+    return { verified: known(clone), values, actions: [guestButton('vm start', vmid, words)] }
   },
   leftovers: describeLeftGuests,
 })

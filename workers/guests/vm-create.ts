@@ -7,6 +7,7 @@ import { createNeeds, guestButton, lockGuest } from '../../src/cluster/guests/gu
 import { chooseBridge } from '../../src/cluster/guests/network.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { findDrivers } from '../../src/cluster/storage/iso.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { GuestRef } from '../../src/proxmox/port.ts'
@@ -108,16 +109,21 @@ export default defineWorker({
         ([key]) => `\`/pve vm cdrom ${vmid} eject${discs.length > 1 ? ` drive:${key}` : ''}\``,
       )
 
-      const fields = payload.start ? [await readStartedState(context, guest)] : []
+      // `createGuest` has read the configuration back.
+      const started = payload.start ? await readStartedState(context, guest) : undefined
+      const { verified = known(guest), fields = [], warnings = [] } = started ?? {}
       fields.push(...optionalField(say('after'), ejectCommands.join(', ')))
       fields.push(...(await scheduleExpiry(context, { ...guest, name })))
 
       const lacksDrivers = wantsDrivers(payload.preset) && !drivers
+      if (lacksDrivers) warnings.push(say('noDrivers', { node, vmid, url: driversUrl }))
+
       return {
+        verified,
         values: { name, vmid, node },
         fields,
         actions: [guestButton(payload.start ? 'vm show' : 'vm start', vmid, words)],
-        warnings: lacksDrivers ? [say('noDrivers', { node, vmid, url: driversUrl })] : [],
+        warnings,
       }
     }
   },

@@ -19,6 +19,7 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { configNeeds, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
 
@@ -73,14 +74,20 @@ export default defineWorker({
     const fields = await scheduleExpiry(context, { ...guest, name })
     await configure()
     if (payload.resize) await growDisk(context, guest, payload.resize)
-    if (!payload.start) return { values, fields, actions: [guestButton('vm start', vmid, words)] }
+    if (!payload.start)
+      return { verified: known(guest), values, fields, actions: [guestButton('vm start', vmid, words)] }
 
     await startNewGuest(context, guest)
     return step('address', async () => {
       let { address } = payload
       if (payload.hasAgent) address ??= await waitForAddress(context, guest)
       const started = await describeStartedGuest(context, guest, { address, user })
-      return { values, fields: [...fields, ...started], actions: [guestButton('vm show', vmid, words)] }
+      return {
+        ...started,
+        values,
+        fields: [...fields, ...started.fields],
+        actions: [guestButton('vm show', vmid, words)],
+      }
     })
 
     async function configure(): Promise<void> {

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { armEffect, disarmEffect, isArmed, isDisarmedWith, readArming } from '../../src/cluster/ha/arming.ts'
+import { known, observe } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -52,12 +53,13 @@ export default defineWorker({
     await change('ask', payload.to === 'armed' ? armEffect(proxmox) : disarmEffect(proxmox, payload.mode))
 
     return step('done', async () => {
-      const checkDone = async () => ((await isAsWanted().catch(() => false)) ? true : undefined)
-      const isDone = await until(checkDone, { everyMs: 1000, withinMs: doneWithinMs })
-      if (isDone) return { values: { now: say(payload.to) } }
+      const checkDone = async () => (await isAsWanted()) || undefined
+      const verified = await observe(until(checkDone, { everyMs: 1000, withinMs: doneWithinMs }))
+      if (!verified.isKnown) return { verified }
+      if (verified.value) return { verified, values: { now: say(payload.to) } }
 
       const { state } = await readArming(proxmox)
-      return { values: { now: say('asked') }, warnings: [say('late', { state })] }
+      return { verified: known(state), values: { now: say('asked') }, warnings: [say('late', { state })] }
     })
   },
   leftovers: async ({ proxmox, say }) => [say('left', { state: (await readArming(proxmox)).state })],

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { nodesText } from '../../src/cluster/ha/affinity.ts'
 import {
   areEqual,
@@ -13,7 +14,10 @@ import {
   toResourceSettings,
 } from '../../src/cluster/ha/changes.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
+import { observe } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
+import { requestEach } from '../../src/core/parallel.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -62,6 +66,10 @@ export default defineWorker({
         left: '{what} {id} is changed',
       },
       refusals: {
+        'ha-not-saved': {
+          says: 'Proxmox accepted the change of {what}, but the HA configuration does not show it.',
+          hint: 'ha status',
+        },
         'in-error': { says: 'HA could not do it: {name} is in the HA state "error".', hint: 'why {guest}' },
       },
     },
@@ -82,11 +90,15 @@ export default defineWorker({
         left: '{what} {id} cambió',
       },
       refusals: {
+        'ha-not-saved': {
+          says: 'Proxmox aceptó el cambio de {what}, pero la configuración de HA no lo muestra.',
+          hint: 'ha status',
+        },
         'in-error': { says: 'HA no pudo hacerlo: {name} está en el estado «error» de HA.', hint: 'why {guest}' },
       },
     },
   },
-  async run({ payload, job, proxmox, drafts, change, step, until, say }) {
+  async run({ payload, job, proxmox, drafts, change, step, until, say, words }) {
     const { changes, awaits, savedDrafts = [], deletedDrafts = [] } = payload
 
     for (const [index, haChange] of changes.entries()) {
@@ -99,32 +111,41 @@ export default defineWorker({
       await change('change', request, index + 1)
     }
 
+    const missing = new Refused('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
+    const verified = await confirmChange({ step, until }, 'change', () => areAllWritten(proxmox, changes), missing)
+
     for (const draft of savedDrafts) await drafts.keep(job.cluster, draft)
     for (const name of deletedDrafts) await drafts.forget(job.cluster, name)
-    if (deletedDrafts.length > 0) return { values: { what: deletedDrafts.join(', '), now: say('deleted') } }
+    if (deletedDrafts.length > 0) return { verified, values: { what: deletedDrafts.join(', '), now: say('deleted') } }
 
     const changedIds =
       changes.length > 0 ? [...new Set(changes.map(({ id }) => id))] : savedDrafts.map(({ name }) => name)
     const writtenValues = { what: changedIds.join(', '), now: say('written') }
-    if (!awaits) return { values: writtenValues }
+    if (!awaits || !verified.isKnown) return { verified, values: writtenValues }
 
     return step('taken', async () => {
       const { sid, name, state: requestedState } = awaits
       const wasInError = (await readService(proxmox, sid))?.state === 'error'
 
-      const outcome = await until(() => readOutcome(proxmox, { sid, requestedState, wasInError }), {
-        everyMs: 1000,
-        withinMs: appliedWithinMs,
-      })
+      const findOutcome = () => readOutcome(proxmox, { sid, requestedState, wasInError })
+      const applied = await observe(until(findOutcome, { everyMs: 1000, withinMs: appliedWithinMs }))
+      if (!applied.isKnown) return { verified: applied }
+
+      const outcome = applied.value
       if (!outcome) {
-        const service = await readService(proxmox, sid).catch(() => undefined)
+        const service = await readService(proxmox, sid)
         const warning = say('notYet', { state: service?.state ?? '?', guest: vmidOfSid(sid) })
-        return { values: writtenValues, warnings: [warning] }
+        return { verified, values: writtenValues, warnings: [warning] }
       }
       if (outcome.state === 'error') throw new Refused('in-error', { name, guest: vmidOfSid(sid) })
 
+      // To HA every guest with a process is started.
+      const startedGuests = outcome.state === 'started' ? [{ name, vmid: vmidOfSid(sid) }] : []
+      const warnings = await warnUnlessWorking({ proxmox, job, until, words }, startedGuests)
       return {
-        values: { what: titleOfSid(sid, name), now: say(requestedState) },
+        verified: applied,
+        values: { what: titleOfSid(sid, name), now: say(warnings.length > 0 ? 'written' : requestedState) },
+        warnings,
         fields: outcome.node ? [{ name: say('node'), value: outcome.node }] : [],
       }
     })
@@ -145,8 +166,7 @@ async function readOutcome(
   proxmox: ProxmoxWriterPort,
   { sid, requestedState, wasInError }: { sid: string; requestedState: string; wasInError: boolean },
 ) {
-  const service = await readService(proxmox, sid).catch(() => 'unreadable' as const)
-  if (service === 'unreadable') return undefined
+  const service = await readService(proxmox, sid)
 
   const state = service?.state ?? 'gone'
   // To Proxmox, "enabled" is an alias of "started".
@@ -163,6 +183,13 @@ async function readService(proxmox: ProxmoxWriterPort, sid: string) {
 async function isWritten(proxmox: ProxmoxWriterPort, change: HaChange): Promise<boolean> {
   const { settings } = await readSection(proxmox, change)
   return areEqual(settings, change.to)
+}
+
+/** Of several changes of one section, only the last still shows. */
+async function areAllWritten(proxmox: ProxmoxWriterPort, changes: readonly HaChange[]): Promise<boolean> {
+  const lastChanges = new Map(changes.map((change) => [`${change.what}/${change.id}`, change]))
+  const areWritten = await requestEach([...lastChanges.values()], (change) => isWritten(proxmox, change))
+  return areWritten.every(Boolean)
 }
 
 /** Reads the current settings of a section, and the digest with which Proxmox detects concurrent changes. */

@@ -5,9 +5,10 @@ import {
   movedWithinMs,
   moveGuests,
   moveSchema,
+  warnOfMovedGuests,
 } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { readFromNodes } from '../../src/core/guests/find.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -39,7 +40,6 @@ export default defineWorker({
         backOn: 'Back on {node}',
         away: '{name} ({sid}) was not migrated back: {why}. To try again: vm migrate {guest} {node}',
         elsewhere: 'it is not on the node',
-        stopped: '{name} is back on {node}, but is not running. See: why {guest}',
         leftBack: 'Back on their nodes: {names}',
         leftAway: 'Not back: {names}. A migration that HA has begun goes on.',
       },
@@ -59,7 +59,6 @@ export default defineWorker({
         backOn: 'De vuelta en {node}',
         away: '{name} ({sid}) no volvió: {why}. Para reintentar: vm migrate {guest} {node}',
         elsewhere: 'no está en el nodo',
-        stopped: '{name} volvió a {node}, pero no está en ejecución. Mira: why {guest}',
         leftBack: 'De vuelta en sus nodos: {names}',
         leftAway: 'Sin volver: {names}. Una migración que HA ya empezó continúa.',
       },
@@ -76,25 +75,25 @@ export default defineWorker({
     const failures = await moveGuests(context, moves)
 
     return step('check', async () => {
-      const { returned, away, guests } = await readResult(proxmox, moves)
+      const { returned, away } = await readResult(proxmox, moves)
       const valuesOf = ({ name, sid, target }: MoveFromNode) => ({ name, sid, node: target, guest: vmidOfSid(sid) })
       const warnings = away.map((move) =>
         say('away', { ...valuesOf(move), why: failures.get(move.sid) ?? say('elsewhere') }),
       )
       if (returned.length === 0) throw new Refused('none-returned', { reasons: warnings.join('\n') })
 
-      // The cluster's list shows a power state up to 10 s late, so the nodes are asked.
-      const stateByVmid = await readFromNodes(proxmox, guests)
-      for (const move of returned) {
-        const isStopped = stateByVmid.get(vmidOfSid(move.sid))?.status === 'stopped'
-        if (move.running && isStopped) warnings.push(say('stopped', valuesOf(move)))
-      }
+      warnings.push(...(await warnOfMovedGuests(context, returned)))
 
       const fields = [...new Set(returned.map(({ target }) => target))].map((node) => ({
         name: say('backOn', { node }),
         value: listNames(returned.filter(({ target }) => target === node)),
       }))
-      return { values: { count: returned.length, total: moves.length }, fields, warnings }
+      return {
+        verified: known(returned.map(({ sid }) => sid)),
+        values: { count: returned.length, total: moves.length },
+        fields,
+        warnings,
+      }
     })
   },
   async leftovers({ payload, proxmox, say }) {
@@ -109,14 +108,13 @@ export default defineWorker({
 
 const listNames = (moves: readonly MoveFromNode[]): string => moves.map(({ name }) => name).join(', ')
 
-/** Which of the moves the cluster shows as done, and the guests of those. */
+/** Which of the moves the cluster shows as done. */
 async function readResult(proxmox: ProxmoxPort, moves: readonly MoveFromNode[]) {
   const targetBySid = new Map(moves.map(({ sid, target }) => [sid, target]))
   const guests = (await proxmox.resources()).guests.filter((guest) => targetBySid.get(sidOf(guest)) === guest.node)
 
   const returnedSids = new Set(guests.map(sidOf))
   return {
-    guests,
     returned: moves.filter(({ sid }) => returnedSids.has(sid)),
     away: moves.filter(({ sid }) => !returnedSids.has(sid)),
   }

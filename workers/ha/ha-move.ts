@@ -1,7 +1,9 @@
 import { z } from 'zod'
 import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { readHaPlace } from '../../src/cluster/ha/place.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { bestEffort, known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -86,11 +88,11 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, job, change, step, until, shows, say, expectChanges }) {
+  async run({ payload, proxmox, job, change, step, until, shows, say, words, expectChanges }) {
     const { sid, name, how, from, target, along, failsBack } = payload
     const guest = vmidOfSid(sid)
     const values = { name, target, guest }
-    const readPlace = () => orUndefined(readHaPlace(proxmox, sid))
+    const readPlace = () => readHaPlace(proxmox, sid)
 
     await expectChanges(expectMoves([sid, ...along]), { forMs: endsWithinMs })
     await change('ask', {
@@ -110,8 +112,8 @@ export default defineWorker({
       const hasBegun = async () => ((await readPlace())?.heading === target ? true : undefined)
       if (await until(hasBegun, { everyMs: 1000, withinMs: beginsWithinMs })) return true
 
-      const migrations = await readMigrations(proxmox, guest, job.ordered.at)
-      const raw = findTaskError(migrations.at(-1))
+      const migrations = await bestEffort(readMigrations(proxmox, guest, job.ordered.at), 'it only adds a quote')
+      const raw = findTaskError(migrations?.at(-1))
       throw new Refused('not-taken', values, { raw })
     })
 
@@ -130,7 +132,8 @@ export default defineWorker({
       if (!end) throw new Refused('still-moving', values)
 
       const { node } = end
-      const migrations = await readMigrations(proxmox, guest, job.ordered.at)
+      const hasArrived = node === target && end.state !== 'error'
+      const migrations = hasArrived ? [] : await readMigrations(proxmox, guest, job.ordered.at)
       const raw = findTaskError(migrations.at(-1))
       if (end.state === 'error') throw new Refused('in-error', values, { raw })
 
@@ -140,10 +143,16 @@ export default defineWorker({
       const reachedTarget = node === target || hasLeftSource
       if (!reachedTarget) throw new Refused('move-failed', { ...values, node }, { raw })
 
+      // To HA every guest with a process is started.
+      const startedGuests = end.state === 'started' ? [{ name, vmid: guest }] : []
+      const warnings = await warnUnlessWorking({ proxmox, job, until, words }, startedGuests)
+      if (node !== target) warnings.push(say('failedBack', { ...values, node }))
+
       return {
+        verified: known(end),
         values: { ...values, title: titleOfSid(sid, name), node },
         fields: [{ name: say('wasOn'), value: from }],
-        warnings: node === target ? [] : [say('failedBack', { ...values, node })],
+        warnings,
       }
     })
   },
@@ -153,13 +162,11 @@ export default defineWorker({
   },
 })
 
-const orUndefined = <T>(request: Promise<T>): Promise<T | undefined> => request.catch(() => undefined)
-
 type Task = Awaited<ReturnType<ProxmoxWriterPort['clusterTasks']>>[number]
 
 /** The guest's migration tasks since the order, oldest first. Each ran on the node that the guest left. */
 async function readMigrations(proxmox: ProxmoxWriterPort, guest: number, since: number): Promise<Task[]> {
-  const tasks = (await orUndefined(proxmox.clusterTasks())) ?? []
+  const tasks = await proxmox.clusterTasks()
   return tasks
     .filter(({ id, type, starttime }) => id === String(guest) && /^(?:q|vz)migrate$/.test(type) && starttime >= since)
     .sort((a, b) => a.starttime - b.starttime)

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { Refused } from '../../src/core/errors.ts'
+import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -14,24 +15,39 @@ export default defineWorker({
     en: {
       steps: { set: 'Change the datacenter options' },
       done: 'Shutdown policy set to {to}',
+      refusals: {
+        'policy-not-saved': {
+          says: 'Proxmox accepted the change, but the shutdown policy is not {to}.',
+          hint: 'ha status',
+        },
+      },
     },
     es: {
       steps: { set: 'Cambiar las opciones del datacenter' },
       done: 'Política de apagado fijada en {to}',
+      refusals: {
+        'policy-not-saved': {
+          says: 'Proxmox aceptó el cambio, pero la política de apagado no es {to}.',
+          hint: 'ha status',
+        },
+      },
     },
   },
-  async run({ payload, proxmox, change }) {
+  async run({ payload, proxmox, change, step, until }) {
     const { was, to } = payload
     const readPolicy = async () => (await proxmox.clusterOptions()).shutdownPolicy ?? 'conditional'
+    const isDone = async () => (await readPolicy()) === to
 
     await change('set', {
       call: 'PUT /cluster/options',
-      isDone: async () => (await readPolicy()) === to,
+      isDone,
       send: async () => {
         if ((await readPolicy()) !== was) throw new Refused('ha-changed-meanwhile', { what: 'shutdown_policy' })
         await proxmox.updateClusterOptions({ ha: `shutdown_policy=${to}` })
       },
     })
-    return { values: { to } }
+
+    const verified = await confirmChange({ step, until }, 'set', isDone, new Refused('policy-not-saved', { to }))
+    return { verified, values: { to } }
   },
 })

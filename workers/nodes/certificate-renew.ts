@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { formatDay } from '../../src/core/time.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
@@ -35,7 +36,11 @@ export default defineWorker({
       const endSeconds = await readProxyCertificateEnd(proxmox, node)
       if (endSeconds === undefined || endSeconds === oldEndSeconds)
         throw new Refused('not-there-after', { what: proxyCertificate })
-      return { values: { node }, fields: [{ name: say('validUntil'), value: formatDay(endSeconds * 1000, job) }] }
+      return {
+        verified: known(endSeconds),
+        values: { node },
+        fields: [{ name: say('validUntil'), value: formatDay(endSeconds * 1000, job) }],
+      }
     })
   },
 })

@@ -2,7 +2,13 @@ import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { marked } from '../../src/cluster/ha/drain.ts'
 import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
-import { movedWithinMs, moveGuests, moveSchema } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import {
+  movedWithinMs,
+  moveGuests,
+  moveSchema,
+  warnOfMovedGuests,
+} from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -92,12 +98,14 @@ export default defineWorker({
     return step('check', async () => {
       const left = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
       const leftSids = left.map(sidOf)
-      const moved = moves.filter(({ sid }) => !leftSids.includes(sid)).length
+      const moved = moves.filter(({ sid }) => !leftSids.includes(sid))
       const warnings = left.map((guest) => {
         const sid = sidOf(guest)
         return say('left', { name: guest.name, sid, why: failures.get(sid) ?? say('still') })
       })
-      return { values: { node, moved, left: left.length }, warnings }
+      warnings.push(...(await warnOfMovedGuests(context, moved)))
+
+      return { verified: known(leftSids), values: { node, moved: moved.length, left: left.length }, warnings }
     })
   },
   async leftovers({ payload: { node, failbacks }, proxmox, say, words, results }) {

@@ -1,4 +1,6 @@
 import { z } from 'zod'
+import { Refused } from '../../src/core/errors.ts'
+import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Discards the network changes of a node that are not applied yet. */
@@ -7,15 +9,41 @@ export default defineWorker({
   needs: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],
   text: {
-    en: { steps: { revert: 'Discard the changes' }, done: 'Pending network changes of {node} discarded' },
-    es: { steps: { revert: 'Descartar los cambios' }, done: 'Cambios de red pendientes de {node} descartados' },
+    en: {
+      steps: { revert: 'Discard the changes' },
+      done: 'Pending network changes of {node} discarded',
+      refusals: {
+        'network-still-pending': {
+          says: 'Proxmox accepted the request, but {node} still has pending network changes.',
+          hint: 'node network {node}',
+        },
+      },
+    },
+    es: {
+      steps: { revert: 'Descartar los cambios' },
+      done: 'Cambios de red pendientes de {node} descartados',
+      refusals: {
+        'network-still-pending': {
+          says: 'Proxmox aceptó la solicitud, pero {node} aún tiene cambios de red pendientes.',
+          hint: 'node network {node}',
+        },
+      },
+    },
   },
-  async run({ payload: { node }, proxmox, change }) {
+  async run({ payload: { node }, proxmox, change, step, until }) {
+    const isDone = async () => (await proxmox.hostNetwork(node)).changes === undefined
     await change('revert', {
       call: `DELETE /nodes/${node}/network`,
-      isDone: async () => (await proxmox.hostNetwork(node)).changes === undefined,
+      isDone,
       send: () => proxmox.revertNetwork(node),
     })
-    return { values: { node } }
+
+    const verified = await confirmChange(
+      { step, until },
+      'revert',
+      isDone,
+      new Refused('network-still-pending', { node }),
+    )
+    return { verified, values: { node } }
   },
 })

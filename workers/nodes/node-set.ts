@@ -1,4 +1,6 @@
 import { z } from 'zod'
+import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -25,25 +27,43 @@ export default defineWorker({
         wake: 'Set the Wake-on-LAN address',
         enable: 'Enable the repository',
         disable: 'Disable the enterprise repositories',
+        check: 'Check the settings',
       },
       done: 'Settings of node {node} changed',
+      refusals: {
+        'node-not-saved': {
+          says: 'Proxmox accepted the change of {what}, but {node} does not show it.',
+          hint: 'node check {node}',
+        },
+      },
     },
     es: {
       steps: {
         wake: 'Fijar la dirección de Wake-on-LAN',
         enable: 'Activar el repositorio',
         disable: 'Desactivar los repositorios enterprise',
+        check: 'Comprobar los ajustes',
       },
       done: 'Ajustes del nodo {node} cambiados',
+      refusals: {
+        'node-not-saved': {
+          says: 'Proxmox aceptó el cambio de {what}, pero {node} no lo muestra.',
+          hint: 'node check {node}',
+        },
+      },
     },
   },
-  async run({ payload, proxmox, change, drills, job }) {
+  async run({ payload, proxmox, change, step, drills, job }) {
     const { node, wakeonlan, repository, cephRepositories = [], disable } = payload
 
+    const checks: { what: string; isDone(): Promise<boolean> }[] = []
+
     if (wakeonlan) {
+      const isDone = async () => (await proxmox.wakeAddress(node)) === wakeonlan
+      checks.push({ what: 'wakeonlan', isDone })
       await change('wake', {
         call: `PUT /nodes/${node}/config`,
-        isDone: async () => (await proxmox.wakeAddress(node)) === wakeonlan,
+        isDone,
         send: () => proxmox.setWakeAddress(node, wakeonlan),
       })
       await drills.noteWakeAddress(job.cluster, node, wakeonlan)
@@ -53,6 +73,7 @@ export default defineWorker({
     for (const [i, handle] of handles.entries()) {
       const isDone = async () => (await proxmox.repositories(node)).some((entry) => entry.handle === handle && entry.on)
       const send = () => proxmox.addRepository(node, handle)
+      checks.push({ what: handle, isDone })
       await change('enable', { call: `PUT /nodes/${node}/apt/repositories`, isDone, send }, i + 1)
     }
 
@@ -60,9 +81,15 @@ export default defineWorker({
       const isDone = async () =>
         !(await proxmox.enterpriseRepositories(node)).some((entry) => entry.path === path && entry.index === index)
       const send = () => proxmox.disableRepository(node, path, index)
+      checks.push({ what: path, isDone })
       await change('disable', { call: `POST /nodes/${node}/apt/repositories`, id: path, isDone, send }, i + 1)
     }
 
-    return { values: { node } }
+    return step('check', async () => {
+      for (const { what, isDone } of checks) {
+        if (!(await isDone())) throw new Refused('node-not-saved', { node, what })
+      }
+      return { verified: known(checks.map(({ what }) => what)), values: { node } }
+    })
   },
 })

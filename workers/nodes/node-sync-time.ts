@@ -1,4 +1,6 @@
 import { z } from 'zod'
+import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Restarts chrony. When it reaches a time server is unknown, so the job does not wait for the clock. */
@@ -7,15 +9,33 @@ export default defineWorker({
   needs: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],
   text: {
-    en: { steps: { restart: 'Restart chrony' }, done: 'chrony restarted on {node}. To check the clock: node check' },
+    en: {
+      steps: { restart: 'Restart chrony', check: 'Check the service' },
+      done: 'chrony restarted on {node}. To check the clock: node check',
+      refusals: {
+        'chrony-not-running': {
+          says: 'chrony is in the state "{state}" on {node} after its restart.',
+          hint: 'journalctl -u chrony   # {node}',
+        },
+      },
+    },
     es: {
-      steps: { restart: 'Reiniciar chrony' },
+      steps: { restart: 'Reiniciar chrony', check: 'Comprobar el servicio' },
       done: 'chrony reiniciado en {node}. Para revisar el reloj: node check',
+      refusals: {
+        'chrony-not-running': {
+          says: 'chrony está en el estado «{state}» en {node} tras reiniciarlo.',
+          hint: 'journalctl -u chrony   # {node}',
+        },
+      },
     },
   },
-  async run({ payload: { node }, proxmox, effect, follow }) {
+  async run({ payload: { node }, proxmox, step, effect, follow }) {
     const send = () => proxmox.restartChrony(node)
     await follow('restart', await effect('restart', { node, types: ['srvrestart'], id: 'chrony', send }))
-    return { values: { node } }
+
+    const state = await step('check', () => proxmox.chronyState(node))
+    if (state !== 'running') throw new Refused('chrony-not-running', { node, state })
+    return { verified: known(state), values: { node } }
   },
 })

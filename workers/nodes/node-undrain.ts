@@ -2,8 +2,14 @@ import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { unmarked } from '../../src/cluster/ha/drain.ts'
 import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
-import { movedWithinMs, moveGuests, moveSchema } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import {
+  movedWithinMs,
+  moveGuests,
+  moveSchema,
+  warnOfMovedGuests,
+} from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -97,13 +103,23 @@ export default defineWorker({
       const presentSids = (await proxmox.resources()).guests.filter((guest) => guest.node === node).map(sidOf)
       await drains.delete(job.cluster, node)
 
-      const returned = moves.filter(({ sid }) => presentSids.includes(sid)).map(({ name }) => name)
+      const returned = moves.filter(({ sid }) => presentSids.includes(sid))
       const warnings = moves
         .filter(({ sid }) => !presentSids.includes(sid))
         .map(({ name, sid }) =>
           say('away', { name, sid, node, guest: vmidOfSid(sid), why: failures.get(sid) ?? say('elsewhere') }),
         )
-      return { values: { node }, fields: optionalField(say('returned'), returned.join(', ')), warnings }
+      warnings.push(...(await warnOfMovedGuests(context, returned)))
+      for (const place of failbacks) {
+        if (!(await readFailback(proxmox, place)).isOn) warnings.push(say('left', { id: place.id }))
+      }
+
+      return {
+        verified: known(returned.map(({ sid }) => sid)),
+        values: { node },
+        fields: optionalField(say('returned'), returned.map(({ name }) => name).join(', ')),
+        warnings,
+      }
     })
   },
   async leftovers({ payload: { node, failbacks }, proxmox, say }) {

@@ -3,7 +3,9 @@ import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { describePresence, findOpenCommand, listWorkersForAbsentNode } from '../../src/cluster/nodes/node-presence.ts'
 import { terminalNeed } from '../../src/cluster/nodes/packages/install-packages.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
+import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { hasLeftCluster } from '../../src/core/evidence/node-liveness.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { withCurrentGuests } from '../../src/core/guests/current-guests.ts'
 import { defineWorker, type Outcome, type Worker } from '../../src/core/worker.ts'
 import { type Downtime, formatDowntime } from '../../src/features/updates/downtime.ts'
@@ -61,7 +63,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
       results.push(await updateNode(context, work))
       await showProgress()
     }
-    return summarize(context, results)
+    return { ...summarize(context, results), verified: known({ pending, results }) }
   },
   cleanUp: cleanUpNoout,
   async leftovers({ payload, job, proxmox, results, say }) {
@@ -83,7 +85,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
     const hasStep = (node: string, phase: 'drain' | 'undrain', step: string): boolean =>
       `${partNumber(payload.nodes, node, phase)}/${step}` in results
     const drained = payload.nodes.filter((node) => hasStep(node, 'drain', 'mark') && !hasStep(node, 'undrain', 'check'))
-    const stopped = guests.filter((guest) => payload.stayingSids.includes(sidOf(guest)) && guest.status !== 'running')
+    const stopped = guests.filter((guest) => payload.stayingSids.includes(sidOf(guest)) && !isWorking(guest))
     return [
       ...nodeLines,
       ...drained.map((node) => say('leftDrained', { node })),
@@ -110,7 +112,7 @@ async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeR
   }
 }
 
-function summarize({ say }: UpdateContext, results: readonly NodeResult[]): Outcome {
+function summarize({ say }: UpdateContext, results: readonly NodeResult[]): Omit<Outcome, 'verified'> {
   if (results.length === 0) return { values: { result: say('nothingToDo') } }
 
   const outcome = {

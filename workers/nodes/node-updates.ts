@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { refreshPackageLists } from '../../src/features/updates/refresh-lists.ts'
 
@@ -77,8 +78,13 @@ export default defineWorker({
       if (managers.size > 1 && failures.size === 0) warnings.push(say('unequal'))
 
       const count = lists.reduce((sum, { length }) => sum + length, 0)
-      if (failures.size + skipped.length === 0) return { values: { count }, fields, warnings }
-      return { values: { count: count === 0 ? say('unknown') : say('atLeast', { updates: count }) }, fields, warnings }
+      if (failures.size + skipped.length === 0) return { verified: known(count), values: { count }, fields, warnings }
+      return {
+        verified: known(count),
+        values: { count: count === 0 ? say('unknown') : say('atLeast', { updates: count }) },
+        fields,
+        warnings,
+      }
     })
   },
 })

@@ -6,6 +6,7 @@ import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { findMissingShare, refuseMissing } from '../../src/cluster/storage/storage-scans.ts'
 import { formatSize } from '../../src/core/args.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import type { Secret } from '../../src/core/secret.ts'
@@ -40,7 +41,6 @@ export default defineWorker({
       words: {
         password: 'the password of {who} for storage {id}',
         keyring: 'the Ceph key of {who} for storage {id} (only the key)',
-        left: 'Storage {id} exists in storage.cfg',
       },
       refusals: {
         'lun-changed': {
@@ -60,7 +60,6 @@ export default defineWorker({
       words: {
         password: 'la contraseña de {who} para el almacenamiento {id}',
         keyring: 'la clave de Ceph de {who} para el almacenamiento {id} (solo la clave)',
-        left: 'El almacenamiento {id} existe en storage.cfg',
       },
       refusals: {
         'lun-changed': {
@@ -97,12 +96,8 @@ export default defineWorker({
 
     return step('reach', async () => {
       const { summary, fields, warnings } = await checkEveryNode(id, { proxmox, words, until })
-      return { values: { id, nodes: summary }, fields, warnings }
+      return { verified: known(summary), values: { id, nodes: summary }, fields, warnings }
     })
-  },
-  async leftovers({ payload: { id }, proxmox, say }) {
-    const isThere = (await proxmox.storageConfig()).some(({ storage }) => storage === id)
-    return isThere ? [say('left', { id })] : []
   },
 })
 

@@ -3,6 +3,7 @@ import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { refuseUsedVolume } from '../../src/cluster/storage/storage-users.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -76,8 +77,9 @@ export default defineWorker({
     await follow('delete', upid)
 
     return step('check', async () => {
-      if (await findVolume(proxmox, node, volid)) throw new Refused('volume-still-there', { volid, storage })
-      return { values: { volid } }
+      const isListed = (await findVolume(proxmox, node, volid)) !== undefined
+      if (isListed) throw new Refused('volume-still-there', { volid, storage })
+      return { verified: known({ isListed }), values: { volid } }
     })
   },
   leftovers: async ({ payload: { node, volid }, proxmox, say }) =>

@@ -2,8 +2,9 @@ import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { formatSize } from '../../src/core/args.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
-import { defineWorker, type Outcome, type TaskEffect } from '../../src/core/worker.ts'
+import { defineWorker, type Leftover, type Outcome, type TaskEffect } from '../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 
 const Download = z.object({
@@ -34,6 +35,17 @@ export const downloadEffect = (
         })
       : proxmox.downloadAppliance(node, storage, from.template),
 })
+
+/** What the download in this step has left. Proxmox gives a file its name only once it is complete. */
+export async function describeLeftFile(
+  proxmox: ProxmoxWriter,
+  { node, storage, content, name }: z.output<typeof Download>,
+  step: string,
+): Promise<Leftover[]> {
+  const volid = `${storage}:${content}/${name}`
+  const found = await findVolume(proxmox, node, volid)
+  return [found ? `${volid} (${formatSize(found.size)})` : { undone: step }]
+}
 
 /** Lets a node download a file. The URL is checked first, since Proxmox would save a web page as an ISO image. */
 export default defineWorker({
@@ -108,7 +120,7 @@ export default defineWorker({
       const found = await findVolume(proxmox, node, volid)
       if (!found) throw new Refused('not-there-after', { what: volid })
 
-      const outcome: Outcome = { values: { volid, size: formatSize(found.size) } }
+      const outcome: Outcome = { verified: known(found.size), values: { volid, size: formatSize(found.size) } }
       if (checksum) outcome.fields = [{ name: say('verified'), value: checksum.algorithm }]
       // Proxmox verifies a template by the checksum in its own list.
       const isVerified = checksum !== undefined || 'template' in from
@@ -116,9 +128,5 @@ export default defineWorker({
       return outcome
     })
   },
-  async leftovers({ payload: { node, storage, content, name }, proxmox }) {
-    const volid = `${storage}:${content}/${name}`
-    const found = await findVolume(proxmox, node, volid)
-    return found ? [`${volid} (${formatSize(found.size)})`] : []
-  },
+  leftovers: ({ payload, proxmox }) => describeLeftFile(proxmox, payload, 'fetch'),
 })

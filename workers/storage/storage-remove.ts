@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
 import { refuseUsedStorage } from '../../src/cluster/storage/storage-users.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -19,15 +20,27 @@ export default defineWorker({
     en: {
       steps: { remove: 'Remove it' },
       done: 'Storage {id} removed from the cluster',
+      refusals: {
+        'storage-still-there': {
+          says: 'Proxmox accepted the request, but still lists the storage {id}.',
+          hint: 'storage list',
+        },
+      },
       words: { left: 'Storage {id} still exists in storage.cfg' },
     },
     es: {
       steps: { remove: 'Quitarlo' },
       done: 'Almacenamiento {id} quitado del clúster',
+      refusals: {
+        'storage-still-there': {
+          says: 'Proxmox aceptó la solicitud, pero aún muestra el almacenamiento {id}.',
+          hint: 'storage list',
+        },
+      },
       words: { left: 'El almacenamiento {id} todavía existe en storage.cfg' },
     },
   },
-  async run({ payload, proxmox, change }) {
+  async run({ payload, proxmox, change, step, until }) {
     const { id, type, params } = payload
     const isRemoved = async (): Promise<boolean> => {
       if (params) return !(await isStorageThere(proxmox, { id, type, params }))
@@ -45,10 +58,17 @@ export default defineWorker({
       isDone: isRemoved,
       send: () => proxmox.deleteStorage(id),
     })
-    return { values: { id } }
+
+    const verified = await confirmChange(
+      { step, until },
+      'remove',
+      isRemoved,
+      new Refused('storage-still-there', { id }),
+    )
+    return { verified, values: { id } }
   },
   async leftovers({ payload: { id }, proxmox, say }) {
     const isThere = (await proxmox.storageConfig()).some(({ storage }) => storage === id)
-    return isThere ? [say('left', { id })] : []
+    return isThere ? [say('left', { id }), { undone: 'remove' }] : []
   },
 })

@@ -3,6 +3,8 @@ import { readStorage } from '../../src/cluster/storage/find-storage.ts'
 import { changedSettings } from '../../src/cluster/storage/storage-compare.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { refuseUsedStorage } from '../../src/cluster/storage/storage-users.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -29,10 +31,22 @@ export default defineWorker({
     en: {
       steps: { update: 'Change the settings', reach: 'Check every node' },
       done: 'Storage {storage} changed: {nodes}',
+      refusals: {
+        'storage-not-saved': {
+          says: 'Proxmox accepted the change, but the storage {storage} does not have the new settings.',
+          hint: 'storage show {storage}',
+        },
+      },
     },
     es: {
       steps: { update: 'Cambiar los ajustes', reach: 'Revisar todos los nodos' },
       done: 'Almacenamiento {storage} cambiado: {nodes}',
+      refusals: {
+        'storage-not-saved': {
+          says: 'Proxmox aceptó el cambio, pero el almacenamiento {storage} no tiene los nuevos ajustes.',
+          hint: 'storage show {storage}',
+        },
+      },
     },
   },
   async run({ payload, proxmox, step, change, until, words }) {
@@ -57,8 +71,10 @@ export default defineWorker({
       send: () => proxmox.updateStorage(storage, params, { prefer: node }),
     })
     return step('reach', async () => {
+      if (!(await isChanged())) throw new Refused('storage-not-saved', { storage })
+
       const { summary, fields, warnings } = await checkEveryNode(storage, { proxmox, words, until })
-      return { values: { storage, nodes: summary }, fields, warnings }
+      return { verified: known(summary), values: { storage, nodes: summary }, fields, warnings }
     })
   },
 })

@@ -2,6 +2,8 @@
  * While the flag `noout` is set, Ceph waits for stopped OSDs and does not rebuild their data elsewhere. The flag has no owner,
  * so a job stores whether it found it set, and removes only its own. Jobs that use it hold the lock `ha`, so they never overlap.
  */
+import { isUp } from '../../core/evidence/node-liveness.ts'
+import { bestEffort, observe } from '../../core/evidence/observed.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Need } from '../../core/needs.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
@@ -49,6 +51,11 @@ const election = { everyMs: 2000, withinMs: 60_000 }
 
 const isSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
 
+async function mayBeSet(proxmox: ProxmoxWriterPort): Promise<boolean> {
+  const flag = await observe(isSet(proxmox))
+  return !flag.isKnown || flag.value
+}
+
 /** Sets the flag, once for a job or a part. Its worker needs `cleanUpNoout` and `listNooutLeftovers`. */
 export async function setNoout({ payload, proxmox, step, change }: Context): Promise<NooutOwner> {
   const owner = await step<NooutOwner>('noout', async () => ((await isSet(proxmox)) ? 'person' : 'job'))
@@ -68,6 +75,9 @@ export async function releaseNoout(
 
   const { isWhole, text } = await context.step('redundancy', () => waitForRedundancy(context))
   if (owner === 'job') await context.change('redundancy', buildFlagChange(context.proxmox, 'noout', 'unset'), 2)
+
+  const mayRemain = owner === 'job' && (await context.step('redundancy', () => mayBeSet(context.proxmox), 0))
+  if (mayRemain) return { fields: [], warnings: [`Ceph: ${text} ${nooutTexts[context.job.language].left}`] }
 
   const value = `${text} ${nooutTexts[context.job.language][owner]}`
   if (isWhole) return { fields: [{ name: 'Ceph', value }], warnings: [] }
@@ -107,7 +117,7 @@ function findHoldingPart(results: Results): string | undefined {
 async function findAbsentNode(proxmox: ProxmoxWriterPort, results: Results, part: string): Promise<string | undefined> {
   const node = (results[`${part}noout#3`] as { result: string } | undefined)?.result
   // A job of an earlier release has not stored its node.
-  if (node === undefined) return (await proxmox.clusterStatus()).members.find(({ online }) => !online)?.name
+  if (node === undefined) return (await proxmox.clusterStatus()).members.find((member) => !isUp(member))?.name
 
   return (await readPresence(proxmox, node, results)) === 'present' ? undefined : node
 }
@@ -132,8 +142,8 @@ export async function listNooutLeftovers(
   language: Language,
 ): Promise<string[]> {
   const part = findHoldingPart(results)
-  if (part === undefined || !(await isSet(proxmox).catch(() => true))) return []
+  if (part === undefined || !(await mayBeSet(proxmox))) return []
 
-  const node = await findAbsentNode(proxmox, results, part).catch(() => undefined)
+  const node = await bestEffort(findAbsentNode(proxmox, results, part), 'the flag is named in any case')
   return [node === undefined ? nooutTexts[language].left : fill(nooutTexts[language].kept, { node })]
 }

@@ -11,6 +11,7 @@ import {
   run,
 } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
+import { type GuestCondition, isWorking } from '../../core/evidence/guest-condition.ts'
 import type { Bilingual } from '../../core/language.ts'
 import { fill } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
@@ -30,6 +31,7 @@ import {
   refuseLocked,
 } from './guest.ts'
 import type { WithWords } from './guest-command.ts'
+import { judgeState, readCondition } from './read-condition.ts'
 import {
   changesOneOrMany,
   filterText,
@@ -131,7 +133,12 @@ export function powerCommand(worker: PowerWorker, command: PowerCommand): Comman
 
       const present = await readGuest(context.proxmox, typedGuest, context.cluster, context.signal)
       const facts = context.isForLater ? assumeReady(action, present) : present
-      refuseImpossible(action, facts)
+      // Every list calls a VM running whose start hangs.
+      const mayOnlySeemRunning = action === 'start' && isWorking(facts.state)
+      const { condition } = mayOnlySeemRunning
+        ? await readCondition(context.proxmox, facts.guest)
+        : judgeState(facts.state)
+      refuseImpossible(action, facts, condition)
 
       const plan = planForGuest(context, command, facts, worker)
       if (plan.kind === 'run' && facts !== present) {
@@ -157,7 +164,7 @@ function assumeReady(action: PowerAction, facts: GuestFacts): GuestFacts {
     state: { ...facts.state, status: assumed, uptime: 0 },
   })
 
-  if (action === 'start' && status === 'running') return withStatus('stopped')
+  if (action === 'start' && isWorking(facts.state)) return withStatus('stopped')
   if (status === 'stopped' && action !== 'start' && action !== 'resume') return withStatus('running')
   return facts
 }
@@ -222,25 +229,39 @@ function planForGuest(
 }
 
 /** @throws Refused if Proxmox would not do it, or would answer OK and do nothing */
-function refuseImpossible(action: PowerAction, facts: GuestFacts): void {
+function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: GuestCondition): void {
   const { guest, state, config, called } = facts
   const { name, vmid } = guest
   const { status } = state
-  const isPaused = status === 'paused' || status === 'suspended'
-  const isFrozen = status === 'io-error'
-  // In an unknown state anything is tried.
-  const isRunning = !isPaused && !isFrozen && status !== 'stopped' && status !== 'unknown'
+  const isPaused = condition === 'paused'
+  const isFrozen = condition === 'frozen'
 
   if (guest.kind === 'lxc' && vmOnly.includes(action)) throw new Refused('is-container', { name, vmid })
   if (guest.template) throw new Refused('is-template', { name, called })
   if (status === 'stopped' && action !== 'start') throw new Refused('not-running', { vmid })
   if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw new Refused('is-paused', { name, vmid })
   if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw new Refused('is-frozen', { name, vmid })
-  if (isRunning && ['start', 'resume'].includes(action)) throw new Refused('already-running', { vmid })
+  if (action === 'start' || action === 'resume') refuseSecondStart(action, facts, condition)
 
   // A VM that was suspended to disk keeps that lock until it is started.
   if (action !== 'start' || config.lock !== 'suspended') refuseLocked(facts)
   if (action === 'start' && guest.haState === 'error') throw new Refused('ha-error-first', { name, guest: vmid })
+}
+
+/** Proxmox says "already running" of every guest with a process. In an unknown state anything is tried. */
+function refuseSecondStart(action: 'start' | 'resume', { guest, state }: GuestFacts, condition: GuestCondition): void {
+  const { name, vmid } = guest
+  const { status } = state
+  if (condition === 'stopped' || condition === 'unknown') return
+
+  if (condition === 'works') throw new Refused('already-running', { vmid })
+  if (condition === 'halted') throw new Refused('is-halted', { name, vmid, status })
+  if (condition === 'start-failed') throw new Refused('start-left-process', { name, vmid })
+  if (condition === 'starting' && action === 'start') throw new Refused('is-starting', { name, vmid })
+
+  // A paused VM that is reset waits in `prelaunch` until it is resumed.
+  const canResume = action === 'resume' && ['paused', 'frozen', 'starting'].includes(condition)
+  if (!canResume) throw new Refused('in-other-state', { name, vmid, status })
 }
 
 /** The same by hand, in a shell on the node of the guest. */
@@ -286,6 +307,16 @@ const en = {
     'is-container': { says: '{name} is a container, and this is only possible with VMs.', hint: 'ct show {vmid}' },
     'is-template': { says: '{name} is a template, and templates cannot run.', hint: 'vm clone {called} name:NEW' },
     'is-paused': { says: '{name} is paused.', hint: 'vm resume {vmid}' },
+    'is-halted': {
+      says: 'QEMU has halted {name} ({status}). Only a stop and a start bring it back.',
+      hint: '`vm stop {vmid}`, then `vm start {vmid}`',
+    },
+    'start-left-process': {
+      says: '{name} has a process, but its start task failed.',
+      hint: '`why {vmid}`. To start it again: `vm stop {vmid}`, then `vm start {vmid}`',
+    },
+    'is-starting': { says: '{name} has not finished starting.', hint: 'why {vmid}' },
+    'in-other-state': { says: '{name} has a process in the state "{status}".', hint: 'why {vmid}' },
     'is-frozen': {
       says: '{name} is frozen by an I/O error, so it can only be resumed, reset or stopped.',
       hint: 'why {vmid}',
@@ -311,6 +342,16 @@ const es = {
       hint: 'vm clone {called} name:NEW',
     },
     'is-paused': { says: '{name} está en pausa.', hint: 'vm resume {vmid}' },
+    'is-halted': {
+      says: 'QEMU interrumpió la ejecución de {name} ({status}). Solo se recupera si la detienes y la inicias.',
+      hint: '`vm stop {vmid}` y después `vm start {vmid}`',
+    },
+    'start-left-process': {
+      says: '{name} tiene un proceso, pero su tarea de inicio falló.',
+      hint: '`why {vmid}`. Para iniciar de nuevo: `vm stop {vmid}` y después `vm start {vmid}`',
+    },
+    'is-starting': { says: '{name} no ha terminado de iniciar.', hint: 'why {vmid}' },
+    'in-other-state': { says: '{name} tiene un proceso en el estado «{status}».', hint: 'why {vmid}' },
     'is-frozen': {
       says: '{name} está congelada por un error de E/S, así que solo se puede reanudar, resetear o detener.',
       hint: 'why {vmid}',

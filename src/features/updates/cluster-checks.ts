@@ -6,6 +6,7 @@ import type { Voters } from '../../cluster/ha/quorum.ts'
 import { readVoters } from '../../cluster/ha/voters.ts'
 import { silentAfterSeconds } from '../../cluster/ha/why/why-facts.ts'
 import { Refused } from '../../core/errors.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { Language } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { ManagerStatus, Proxmox } from '../../proxmox/port.ts'
@@ -37,7 +38,7 @@ export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[],
 /** @throws Refused unless all nodes are online, and the cluster keeps quorum without each one of `nodes` */
 export function requireSpareVotes(voters: Voters, nodes: readonly string[]): void {
   if (!voters.quorate) throw new Refused('update-no-quorum')
-  const offline = voters.members.find(({ online }) => !online)
+  const offline = voters.members.find((member) => !isUp(member))
   if (offline) throw new Refused('update-node-offline', { node: offline.name })
   const essential = nodes.find((node) => findQuorumObjections(node, voters).length > 0)
   if (essential) throw new Refused('update-loses-quorum', { node: essential })

@@ -3,6 +3,7 @@
 import { runTask, taskType } from '../../cluster/guests/guest-job.ts'
 import { kindOfSid, sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { type MigrationFacts, readMigrationFacts } from '../../cluster/guests/migration.ts'
+import { readCondition } from '../../cluster/guests/read-condition.ts'
 import { type Drain, planDrain, type Stay } from '../../cluster/ha/drain.ts'
 import { findUnreplacedGuests, planReturn } from '../../cluster/ha/drain-return.ts'
 import {
@@ -14,6 +15,7 @@ import { describeStay, type MoveFromNode, movedWithinMs } from '../../cluster/no
 import { Refused } from '../../core/errors.ts'
 import { withCurrentGuests } from '../../core/guests/current-guests.ts'
 import { readFromNodes } from '../../core/guests/find.ts'
+import { requestEach } from '../../core/parallel.ts'
 import type { Words } from '../../core/ports.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 import { waitToPass } from './cluster-checks.ts'
@@ -134,22 +136,40 @@ export async function planWayBack({ proxmox, drains, job, signal }: UpdateContex
 
 const isOnAnyNode = (): boolean => true
 
-async function findNotRunning(
+async function readWithProcess(
   proxmox: Proxmox,
   guests: readonly NamedGuest[],
   isInPlace: (guest: Guest) => boolean,
-): Promise<NamedGuest[]> {
+): Promise<(Guest & NamedGuest)[]> {
   const active = await readActiveGuests(
     proxmox,
     (guest) => isInPlace(guest) && guests.some(({ sid }) => sid === sidOf(guest)),
   )
-  return guests.filter(({ sid }) => !active.some((guest) => guest.sid === sid && guest.status !== 'unknown'))
+  return active.filter(({ status }) => status !== 'unknown')
+}
+
+const exclude = (guests: readonly NamedGuest[], others: readonly NamedGuest[]): NamedGuest[] =>
+  guests.filter(({ sid }) => !others.some((other) => other.sid === sid))
+
+/** A VM that somebody has paused migrates as it is. It does not stop the update, whose last card names it. */
+async function findNotWorking(
+  proxmox: Proxmox,
+  guests: readonly NamedGuest[],
+  isInPlace: (guest: Guest) => boolean,
+): Promise<NamedGuest[]> {
+  const withProcess = await readWithProcess(proxmox, guests, isInPlace)
+  // The lists of the nodes cost less, so single guests are asked only once all are there.
+  const missing = exclude(guests, withProcess)
+  if (missing.length > 0) return missing
+
+  const readings = await requestEach(withProcess, (guest) => readCondition(proxmox, guest))
+  return withProcess.filter((_, i) => !['works', 'paused'].includes(readings[i]!.condition))
 }
 
 /** @throws Refused unless these guests run within minutes, on any node */
 export function waitUntilRunning(context: UpdateContext, guests: readonly NamedGuest[]): Promise<void> {
   return waitToPass(context, startsWithinMs, async () => {
-    const down = await findNotRunning(context.proxmox, guests, isOnAnyNode)
+    const down = await findNotWorking(context.proxmox, guests, isOnAnyNode)
     if (down[0]) throw new Refused('update-guests-down', { guests: listGuests(down), guest: vmidOfSid(down[0].sid) })
   })
 }
@@ -164,7 +184,7 @@ export function waitUntilBack(context: UpdateContext, node: string, guests: read
 
   return waitToPass(context, startsWithinMs, async () => {
     await until(hasHaFinished, { everyMs: 3000, withinMs: movedWithinMs })
-    const away = await findNotRunning(proxmox, guests, (guest) => guest.node === node)
+    const away = await findNotWorking(proxmox, guests, (guest) => guest.node === node)
     if (away[0])
       throw new Refused('update-guests-away', { node, guests: listGuests(away), guest: vmidOfSid(away[0].sid) })
   })
@@ -187,7 +207,7 @@ export async function restartGuests(
     const haResources = await proxmox.haResources()
     const managedSids = haResources.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
     const unmanaged = guests.filter(({ sid }) => !managedSids.includes(sid))
-    return findNotRunning(proxmox, unmanaged, isOnAnyNode)
+    return exclude(unmanaged, await readWithProcess(proxmox, unmanaged, isOnAnyNode))
   })
 
   for (const [i, { sid }] of stopped.entries()) {

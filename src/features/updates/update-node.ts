@@ -1,8 +1,12 @@
 /** The update of one node, from the first check until its guests are back. Each step throws at the first surprise. */
 
+import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import { warnUnlessWorking } from '../../cluster/guests/read-condition.ts'
 import { readVoters } from '../../cluster/ha/voters.ts'
 import { describeStay } from '../../cluster/nodes/maintenance/move-guests.ts'
 import { Refused } from '../../core/errors.ts'
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { known } from '../../core/evidence/observed.ts'
 import type { Tone } from '../../core/message.ts'
 import type { JobRequest, Outcome, Worker } from '../../core/worker.ts'
 import { readActiveStorages, requireHealthy, requireSpareVotes, requireStorages, waitToPass } from './cluster-checks.ts'
@@ -126,6 +130,9 @@ export class NodeUpdate {
 
         const interrupted = [...before.moves, ...wayBack.returning, ...shutDown]
         const interruptedBySid = new Map(interrupted.map((guest) => [guest.sid, guest]))
+        const guests = [...interruptedBySid.values()].map(({ sid, name }) => ({ name, vmid: vmidOfSid(sid) }))
+        warnings.push(...(await warnUnlessWorking(context, guests)))
+
         const visitedNodes = [node, ...before.moves.map(({ target }) => target), ...wayBack.sources]
         const sinceSeconds = Math.min(before.atSeconds, ...wayBack.leftAtSeconds)
         const downtimes = await measureDowntimes(proxmox, [...interruptedBySid.values()], visitedNodes, sinceSeconds)
@@ -168,7 +175,7 @@ export class NodeUpdate {
 
     const active = await readActiveGuests(proxmox, (guest) => guest.node === node)
     const { members } = await proxmox.clusterStatus()
-    const clockNode = members.find(({ name, online }) => online && name !== node)?.name ?? node
+    const clockNode = listUpNodes(members).find((name) => name !== node) ?? node
     return {
       newKernel: await readPendingKernel(proxmox, node),
       staying: active.map(({ sid, name }) => ({ sid, name })),
@@ -209,7 +216,7 @@ export class NodeUpdate {
     let result!: T
     const run: Worker['run'] = async (part) => {
       result = await work(part as UpdateContext)
-      return {}
+      return { verified: known(result) }
     }
     await this.#runJob(phase, { ...request, worker: { ...request.worker, run } })
     return result

@@ -10,6 +10,7 @@ import {
   NodeConfigReply,
   NodeVersionReply,
   RepositoriesReply,
+  ServiceStateReply,
   SubscriptionReply,
   type SyslogPage,
   SyslogReply,
@@ -28,6 +29,9 @@ export const hostReads = ({ api, read }: Client) => ({
   nodeTime: (node: string, options?: CallOptions) => read(TimeReply, api(options).nodes.$(node).time.$get()),
   /** The same clock with its time zone. */
   nodeClock: (node: string, options?: CallOptions) => read(ClockReply, api(options).nodes.$(node).time.$get()),
+  /** The word of systemd, such as `running` or `dead`. */
+  chronyState: (node: string, options?: CallOptions) =>
+    read(ServiceStateReply, api(options).nodes.$(node).services.$('chrony').state.$get()),
   /** The output of `journalctl`, oldest first. Proxmox requires `Sys.Syslog` for this, which PVEAuditor lacks. */
   syslog: (node: string, page: SyslogPage, options?: CallOptions) =>
     read(

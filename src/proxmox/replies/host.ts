@@ -137,6 +137,8 @@ export const UpdatesReply = z.array(
 
 export const HostsFileReply: z.ZodType<string> = z.object({ data: z.string() }).transform(({ data }) => data)
 
+export const ServiceStateReply: z.ZodType<string> = z.object({ state: Text }).transform(({ state }) => state)
+
 export const NodeVersionReply: z.ZodType<string> = z.object({ version: Text }).transform(({ version }) => version)
 
 export const TimeReply: z.ZodType<number> = z.object({ time: Num }).transform(({ time }) => time)

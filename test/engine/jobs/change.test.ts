@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
+import { known } from '../../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
@@ -42,7 +43,7 @@ const switcher = (setting: Setting) =>
         send: () => setting.switchOn(),
         showsWithinMs: 300,
       })
-      return { values: { how } }
+      return { verified: known(setting.on), values: { how } }
     },
   })
 

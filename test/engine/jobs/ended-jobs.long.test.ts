@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { z } from 'zod'
+import { known } from '../../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { begunOrderLivesMs, EndedJobs, orderLivesMs } from '../../../src/engine/jobs/ended-jobs.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
@@ -75,7 +76,7 @@ describe('somebody who can write to Redis', () => {
       text: { en: { steps, done: 'Counted' }, es: { steps, done: 'Contado' } },
       run: async ({ step, job }) => {
         await step('work', async () => done.push(job.id))
-        return {}
+        return { verified: known(done.length) }
       },
     })
     const { prefix, seal } = testRedis.newKeyspace()

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { z } from 'zod'
 import { Refused } from '../../../src/core/errors.ts'
+import { known } from '../../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
@@ -24,7 +25,7 @@ const clone = defineWorker({
       await says('second', { title: 'pve2 is still off', state: 'waiting' }, { isReminder: true })
       await says('third', { title: 'pve2 is back', state: 'ok' })
     }
-    return { values: {} }
+    return { verified: known(payload), values: {} }
   },
 })
 

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
+import { known } from '../../../src/core/evidence/observed.ts'
 import { defineWorker, type Worker } from '../../../src/core/worker.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
@@ -31,7 +32,7 @@ const several = defineWorker({
   async run({ payload, part }) {
     const jobs = several.parts!(payload)
     for (const [i, job] of jobs.entries()) await part({ n: i + 1, of: jobs.length }, job)
-    return {}
+    return { verified: known(jobs.length) }
   },
 })
 

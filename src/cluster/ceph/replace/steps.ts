@@ -207,7 +207,7 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
   return ChosenDisk.parse(newDisk)
 }
 
-export async function waitUntilWhole(context: Context): Promise<void> {
+export async function waitUntilWhole(context: Context): Promise<'whole'> {
   const isWhole = await waitFor(context, weekMs, async () => {
     const status = await readStatus(context.proxmox, context.payload.node)
     if (!status) return false
@@ -215,6 +215,7 @@ export async function waitUntilWhole(context: Context): Promise<void> {
     return judgeRedundancy(status) === 'whole' && areAllPgs(status, 'clean')
   })
   if (!isWhole) throw new Refused('ceph-recovery-unfinished', nameOsdAndNode(context.payload))
+  return 'whole'
 }
 
 /** Undoes `stopOsd` and `markOut`, as the second round of their steps. */

@@ -45,21 +45,25 @@ export function findUnusedDisk({ config, guest: { vmid } }: GuestFacts, given: s
 export const describeDrive = (drive: Drive): string =>
   drive.bytes ? `${sourceOf(drive)}, ${formatSize(drive.bytes)}` : sourceOf(drive)
 
-/** Grows a disk to `bytes`, unless it is that large already. The size is absolute, so it never grows twice. */
+/**
+ * Grows a disk to `bytes`, unless it is that large already. The size is absolute, so it never grows twice.
+ * @returns the size in bytes that the configuration was read to have at least
+ */
 export async function growDisk(
   context: WithSteps<'resize'> & { change(step: 'resize', look: ChangeEffect): Promise<unknown> },
   guest: GuestRef,
   { disk, bytes, digest }: { disk: string; bytes: number; digest?: string | undefined },
-): Promise<void> {
+): Promise<number> {
   const { proxmox, step, change } = context
   const isDone = async () =>
     (parseConfig(await proxmox.guestConfig(guest)).disks.find(({ key }) => key === disk)?.bytes ?? 0) >= bytes
-  if (await step('resize', isDone, 0)) return
+  if (await step('resize', isDone, 0)) return bytes
   const send = () => proxmox.resizeDisk(guest, { disk, size: `${Math.ceil(bytes / MiB)}M`, digest })
   const hasTask = guest.kind === 'lxc' || (await proxmox.capabilities()).version.major >= 8
   if (hasTask) await runTask(context, 'resize', { guest, type: 'resize', send: async () => (await send())! })
   else await change('resize', { call: 'PUT /nodes/{node}/qemu/{vmid}/resize', id: String(guest.vmid), isDone, send })
   if (!(await isDone())) throw new Refused('not-there-after', { what: `${disk}: ${formatSize(bytes)}` })
+  return bytes
 }
 
 /** A new value of a drive needs a confirmation if it keeps HA from starting the guest on other nodes. */

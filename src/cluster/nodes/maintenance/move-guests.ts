@@ -6,6 +6,7 @@ import type { Words } from '../../../core/ports.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
 import { migrateGuest, migrationLine } from '../../guests/migration.ts'
+import { warnUnlessWorking } from '../../guests/read-condition.ts'
 import type { Stay } from '../../ha/drain.ts'
 import { readHaPlace } from '../../ha/place.ts'
 
@@ -55,6 +56,12 @@ export async function moveGuests(context: MoveContext, moves: readonly MoveFromN
   return failures
 }
 
+/** A warning for each guest that ran before its migration and was not seen to work after it. */
+export function warnOfMovedGuests(context: MoveContext, moved: readonly PlannedMove[]): Promise<string[]> {
+  const guests = moved.filter(({ running }) => running).map(({ sid, name }) => ({ name, vmid: vmidOfSid(sid) }))
+  return warnUnlessWorking(context, guests)
+}
+
 /** Returns the reason if HA did not migrate the guest. */
 async function migrateByHa(
   context: MoveContext,
@@ -78,7 +85,7 @@ async function migrateByHa(
   await change('move', request, round)
   if (blockingSids.length > 0) return fill(texts.blocked, { sids: blockingSids.join(', ') })
 
-  const readPlace = () => readHaPlace(proxmox, sid).catch(() => undefined)
+  const readPlace = () => readHaPlace(proxmox, sid)
   const hasStarted = async () => (await readPlace())?.heading === target || undefined
   const findFinalPlace = async () => {
     const place = await readPlace()

@@ -35,11 +35,12 @@ export async function refuseIfAnswering(
   if (node !== undefined) throw new Refused('node-still-answers', { node })
 }
 
-/** @throws Refused `node-still-powered` if the BMC of one of the nodes reports any state but off */
+/** @throws Refused `node-still-powered` if the BMC of one of the nodes reports any state but off, `node-power-unknown` if it cannot be read */
 export async function refuseIfPowered(devices: PowerReader, nodes: readonly string[]): Promise<void> {
   for (const node of nodes.filter((name) => devices.means(name).restore === 'redfish')) {
     const state = await devices.readPower(node)
-    if (state === 'on' || state === 'transitional') throw new Refused('node-still-powered', { node })
+    if (state === 'unknown') throw new Refused('node-power-unknown', { node })
+    if (state !== 'off') throw new Refused('node-still-powered', { node })
   }
 }
 

@@ -56,7 +56,9 @@ export const ipOf = (endpoint: string): string => hostOf(new URL(endpoint))
  */
 export async function resolveAddress(endpoint: string, clusterUrl: string): Promise<string> {
   const address = formatAddress(endpoint)
-  const addresses = await lookup(hostOf(new URL(endpoint)), { all: true }).catch(() => [])
+  const addresses = await lookup(hostOf(new URL(endpoint)), { all: true }).catch((cause: unknown) => {
+    throw new Refused('join-unknown-name', { address }, { cause })
+  })
   // Sorted, because the plan must be the same when it is confirmed and approved.
   const [resolved] = addresses.toSorted((a, b) => a.family - b.family || a.address.localeCompare(b.address))
   if (!resolved) throw new Refused('join-unknown-name', { address })

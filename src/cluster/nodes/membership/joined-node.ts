@@ -1,5 +1,6 @@
 // The second half of a join: waits until the new node has a vote and a certificate, and repairs a missing certificate.
 import { Refused } from '../../../core/errors.ts'
+import { bestEffort, observe } from '../../../core/evidence/observed.ts'
 import { isSuccess, logInAsRoot, readFailure } from '../root-login.ts'
 import { isMember, type Membership, readMembership } from './join-facts.ts'
 import { explainJoinFailure, findJoinReasons, maxClockDifferenceSeconds } from './join-rules.ts'
@@ -23,7 +24,11 @@ export async function waitForVote(context: JoinContext, names: JoinNames, task: 
     if (task) log = await saveLog(context, task, log)
 
     // The vote is read after the task, since it may arrive just before the task fails.
-    const membership = await readMembership(proxmox, payload.host).catch(() => undefined)
+    const reading = await observe(readMembership(proxmox, payload.host))
+    // Without it, a failed task cannot be told from a join that is half done.
+    if (!reading.isKnown) return undefined
+
+    const membership = reading.value
     if (isMember(membership) && membership.quorate) return membership
 
     if (failure !== undefined) throw explainFailure(failure, log, membership, names)
@@ -31,8 +36,11 @@ export async function waitForVote(context: JoinContext, names: JoinNames, task: 
   }
 
   const membership = await until(checkVote, { everyMs: 1000, withinMs: voteWithinMs })
-  if (!membership) throw new Refused('join-no-vote', { ...names, seconds: voteWithinMs / 1000 })
-  return membership
+  if (membership) return membership
+
+  // If the cluster still does not answer, that is the error, and not a missing vote.
+  await readMembership(proxmox, payload.host)
+  throw new Refused('join-no-vote', { ...names, seconds: voteWithinMs / 1000 })
 }
 
 /** The cluster cannot read the task's log unless the join succeeds, so the job stores it. Returns the latest lines. */
@@ -41,7 +49,10 @@ async function saveLog(
   { client, upid }: JoinTask,
   savedLines: readonly string[],
 ): Promise<readonly string[]> {
-  const log = await client.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: 2500 }).catch(() => undefined)
+  const log = await bestEffort(
+    client.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: 2500 }),
+    'the log only adds detail',
+  )
   if (!log || log.lines.length === savedLines.length) return savedLines
 
   await saveTaskLog(upid, log.lines)
@@ -101,24 +112,24 @@ export async function waitUntilComplete(
 
 async function readJoinedNode({ payload: { host }, proxmox, root }: JoinContext): Promise<JoinedNode> {
   const viaOtherNodes = { avoid: [host] }
-  const info = await proxmox.joinInfo(undefined, viaOtherNodes).catch(() => undefined)
-  const fingerprint = info?.members.find(({ name }) => name === host)?.fingerprint
+  const info = await observe(proxmox.joinInfo(undefined, viaOtherNodes))
+  const fingerprint = info.isKnown && info.value.members.find(({ name }) => name === host)?.fingerprint
   if (!fingerprint) return { answers: false, shown: false }
 
   const [version, showsCertificate] = await Promise.all([
-    proxmox.nodeVersion(host, viaOtherNodes).catch(() => undefined),
+    observe(proxmox.nodeVersion(host, viaOtherNodes)),
     root.shows(host, fingerprint),
   ])
-  return { fingerprint, answers: version !== undefined, shown: showsCertificate }
+  return { fingerprint, answers: version.isKnown, shown: showsCertificate }
 }
 
 /** Reads the exit status of the join task, or `running`. Other members list the task only after a delay. */
 async function readTaskStatus({ payload: { host }, proxmox, job }: JoinContext): Promise<string | undefined> {
-  const tasks = await proxmox.clusterTasks({ avoid: [host] }).catch(() => [])
+  const tasks = await bestEffort(proxmox.clusterTasks({ avoid: [host] }), 'the vote and the API prove the join')
 
   // Older tasks belong to earlier jobs.
   const earliestStart = job.ordered.at - maxClockDifferenceSeconds
-  const task = tasks.find(
+  const task = tasks?.find(
     ({ node, type, starttime }) => node === host && type === 'clusterjoin' && starttime >= earliestStart,
   )
   return task && (task.exit ?? 'running')

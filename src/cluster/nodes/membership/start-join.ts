@@ -1,4 +1,5 @@
 import { Refused } from '../../../core/errors.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { membershipChanges, membershipWithinMs } from '../../../core/expected.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../root-login.ts'
@@ -51,8 +52,7 @@ export async function startJoin(
   }
 
   try {
-    // If this cannot be read, the login fails instead.
-    const hasSecondFactor = await proxmox.hasSecondFactor('root@pam').catch(() => false)
+    const hasSecondFactor = await bestEffort(proxmox.hasSecondFactor('root@pam'), 'with one, the login fails instead')
     if (hasSecondFactor) throw new Refused('root-second-factor', { ...names, place: cluster.name })
 
     const hostCheck = await step('host', async () => checkHost(context, cluster, await logInToHost()))

@@ -1,5 +1,6 @@
 /** Installs packages on a node. Proxmox has no API call for that: it takes root's terminal, or a person with a shell. */
 import { Refused } from '../../../core/errors.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { fill } from '../../../core/language.ts'
 import type { Need } from '../../../core/needs.ts'
 import type { RunContext, WorkerWords } from '../../../core/worker.ts'
@@ -89,7 +90,10 @@ async function runProgram(context: InstallContext, { node, program, retryLine }:
     if (end === 'locked') await showRunningApt(context, node, lastLines)
     if (end === 'question' || end === 'stalled' || end === 'disconnected') {
       // apt ignores the hangup while dpkg runs, so both outlive their terminal.
-      const report = await inTerminal(root, node, { command: 'login' }, auditPackages).catch(() => undefined)
+      const report = await bestEffort(
+        inTerminal(root, node, { command: 'login' }, auditPackages),
+        'the card then says that apt may still run',
+      )
       await showRunningApt(context, node, report)
     }
     throw new Refused(`apt-${end}`, { node, retryLine }, { raw: lastLines.join('\n') })

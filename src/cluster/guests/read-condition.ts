@@ -1,0 +1,125 @@
+/**
+ * Reads whether guests work after a job has started or moved them.
+ *
+ * HA's `started` and a node's list of guests only show that a process exists, and the cluster's list is up to 10 s old. So each
+ * guest is asked for QEMU's own state, and its node for the newest start task: a QEMU that hangs on its disk calls itself running.
+ */
+import { type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
+import { describeReason, type Observed, observe } from '../../core/evidence/observed.ts'
+import { type Bilingual, fill } from '../../core/language.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { RunContext } from '../../core/worker.ts'
+import type { GuestRef, Proxmox } from '../../proxmox/port.ts'
+import { describeStatus } from './describe-guest.ts'
+import { taskType } from './guest-job.ts'
+
+export interface ConditionReading {
+  /** The word of Proxmox or QEMU. */
+  status: string
+  condition: GuestCondition
+}
+
+interface NamedGuest {
+  vmid: number
+  name: string
+}
+
+type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'until' | 'words'>
+
+/** Proxmox gives up an ordinary start after about 30 s. */
+const settleTimes = { everyMs: 1000, withinMs: 60_000 }
+const maxReadAttempts = 3
+/** A guest's uptime and its node's clock are read one after the other, and a silent QEMU delays the first by 3 s. */
+const clockSlackSeconds = 5
+
+const texts: Bilingual<Record<'state' | 'start-failed' | 'starting' | 'unread', string>> = {
+  en: {
+    state: '{name} ({vmid}) is not running normally. Its state: {status}. See `why {vmid}`',
+    'start-failed': '{name} ({vmid}) has a process, but its start task failed. See `why {vmid}`',
+    starting: '{name} ({vmid}) has not finished starting. See `why {vmid}`',
+    unread: 'It is unknown whether {name} ({vmid}) is running: {reason}',
+  },
+  es: {
+    state: '{name} ({vmid}) no funciona con normalidad. Su estado: {status}. Consulta `why {vmid}`',
+    'start-failed': '{name} ({vmid}) tiene un proceso, pero su tarea de inicio falló. Consulta `why {vmid}`',
+    starting: '{name} ({vmid}) no ha terminado de iniciar. Consulta `why {vmid}`',
+    unread: 'No se sabe si {name} ({vmid}) está en ejecución: {reason}',
+  },
+}
+
+/** The state alone is enough right after a task of the job has made QEMU answer, such as its own start. */
+export const judgeState = ({ status }: { status: string }): ConditionReading => ({
+  status,
+  condition: judgeGuest({ status }),
+})
+
+/** For a guest that something else has started, such as HA, a migration or an earlier job. */
+export async function readCondition(proxmox: Proxmox, guest: GuestRef): Promise<ConditionReading> {
+  const { node, vmid } = guest
+  const { status, uptime } = await proxmox.guestState(guest)
+  const byState = judgeState({ status })
+  if (byState.condition !== 'works') return byState
+
+  const starts = await proxmox.tasks(node, { source: 'all', vmid, typefilter: taskType(guest, 'start') })
+  const judgeWith = (tasks: typeof starts): GuestCondition =>
+    judgeGuest(markOpenStarts([{ node, vmid, status }], tasks)[0]!)
+  if (judgeWith(starts) === 'works') return byState
+
+  // A rollback starts a VM without a start task, so a failed one may be older than the process.
+  const sinceSeconds = (await proxmox.nodeTime(node)) - uptime - clockSlackSeconds
+  const startsOfProcess = starts.filter(({ endtime }) => endtime === undefined || endtime >= sinceSeconds)
+  return { status, condition: judgeWith(startsOfProcess) }
+}
+
+/** Whether waiting a moment may give another answer. */
+export const isInTransition = ({ condition }: ConditionReading): boolean =>
+  condition === 'starting' || condition === 'busy'
+
+/** The warning for a guest that should work, if it does not. */
+export function warnOfCondition(
+  { job, words }: Pick<Context, 'job' | 'words'>,
+  { name, vmid }: NamedGuest,
+  { status, condition }: ConditionReading,
+): string[] {
+  if (condition === 'works') return []
+
+  const key = condition === 'start-failed' || condition === 'starting' ? condition : 'state'
+  return [fill(texts[job.language][key], { name, vmid, status: describeStatus(status, words) })]
+}
+
+/** Waits until these guests have settled, on whichever node, and gives a warning for each that was not seen to work. */
+export async function warnUnlessWorking(context: Context, guests: readonly NamedGuest[]): Promise<string[]> {
+  const { proxmox, job, until } = context
+  if (guests.length === 0) return []
+
+  const readings = new Map<number, Observed<ConditionReading>>()
+  const failureCounts = new Map<number, number>()
+
+  function isPending({ vmid }: NamedGuest): boolean {
+    const reading = readings.get(vmid)
+    return reading?.isKnown ? isInTransition(reading.value) : (failureCounts.get(vmid) ?? 0) < maxReadAttempts
+  }
+
+  async function readPending(): Promise<true | undefined> {
+    const resources = proxmox.resources()
+    const readGuest = async (vmid: number): Promise<ConditionReading> => {
+      const guest = (await resources).guests.find((candidate) => candidate.vmid === vmid)
+      return guest ? readCondition(proxmox, guest) : judgeState({ status: 'unknown' })
+    }
+
+    await requestEach(guests.filter(isPending), async ({ vmid }) => {
+      const reading = await observe(readGuest(vmid))
+      readings.set(vmid, reading)
+      if (!reading.isKnown) failureCounts.set(vmid, (failureCounts.get(vmid) ?? 0) + 1)
+    })
+    return guests.some(isPending) ? undefined : true
+  }
+
+  await until(readPending, settleTimes)
+
+  return guests.flatMap(({ name, vmid }) => {
+    const reading = readings.get(vmid)!
+    if (reading.isKnown) return warnOfCondition(context, { name, vmid }, reading.value)
+    return fill(texts[job.language].unread, { name, vmid, reason: describeReason(reading.reason, job.language) })
+  })
+}
