@@ -127,7 +127,7 @@ export default defineWorker({
       if (!status) throw new Refused('ceph-not-answering')
 
       const checks = listCountedChecks(status).map(({ message }) => message)
-      if (!['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'].includes(status.health)) checks.push(status.health)
+
       if (checks.length > 0) warnings.push(say('reports', { checks: checks.join('; ') }))
       return {
         verified: known(status.health),

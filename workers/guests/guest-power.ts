@@ -107,11 +107,11 @@ export default defineWorker({
     const wanted = stateAfter[action]
 
     const found = await step('find', async () => {
-      const { node } = await findSameGuest(proxmox, payload, job.cluster)
+      const place = await findSameGuest(proxmox, payload, job.cluster)
+      const { node } = place
       const needsState = payload.maySkip || action === 'resume'
       if (!needsState) return { node }
 
-      const place = { node, kind, vmid }
       const before =
         action === 'start' ? await readCondition(proxmox, place) : judgeState(await proxmox.guestState(place))
       const hasNothingToDo = before.condition === (action === 'start' ? 'works' : 'stopped')

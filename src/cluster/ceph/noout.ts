@@ -7,7 +7,7 @@ import { bestEffort, observe } from '../../core/evidence/observed.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Need } from '../../core/needs.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
-import type { Outcome, Results, RunContext, WorkerWords } from '../../core/worker.ts'
+import type { Leftover, Outcome, Results, RunContext, WorkerWords } from '../../core/worker.ts'
 import { readPresence } from '../nodes/node-presence.ts'
 import { buildFlagChange } from './flags.ts'
 import { readCeph } from './read.ts'
@@ -140,9 +140,11 @@ export async function listNooutLeftovers(
   proxmox: ProxmoxWriterPort,
   results: Results,
   language: Language,
-): Promise<string[]> {
+): Promise<Leftover[]> {
   const part = findHoldingPart(results)
-  if (part === undefined || !(await mayBeSet(proxmox))) return []
+  if (part === undefined) return []
+  if (!(await mayBeSet(proxmox)))
+    return [`${part}noout`, `${part}redundancy`, 'redundancy'].map((undone) => ({ undone }))
 
   const node = await bestEffort(findAbsentNode(proxmox, results, part), 'the flag is named in any case')
   return [node === undefined ? nooutTexts[language].left : fill(nooutTexts[language].kept, { node })]

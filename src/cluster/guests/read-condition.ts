@@ -53,7 +53,10 @@ export const judgeState = ({ status }: { status: string }): ConditionReading => 
   condition: judgeGuest({ status }),
 })
 
-/** For a guest that something else has started, such as HA, a migration or an earlier job. */
+/**
+ * For a guest that something else has started, such as HA, a migration or an earlier job.
+ * @param guest if this is its row of the cluster's list, its counters show whether it has booted after a start that timed out
+ */
 export async function readCondition(proxmox: Proxmox, guest: GuestRef): Promise<ConditionReading> {
   const { node, vmid } = guest
   const { status, uptime } = await proxmox.guestState(guest)
@@ -62,7 +65,7 @@ export async function readCondition(proxmox: Proxmox, guest: GuestRef): Promise<
 
   const starts = await proxmox.tasks(node, { source: 'all', vmid, typefilter: taskType(guest, 'start') })
   const judgeWith = (tasks: typeof starts): GuestCondition =>
-    judgeGuest(markOpenStarts([{ node, vmid, status }], tasks)[0]!)
+    judgeGuest(markOpenStarts([{ ...guest, status, openStart: undefined }], tasks)[0]!)
   if (judgeWith(starts) === 'works') return byState
 
   // A rollback starts a VM without a start task, so a failed one may be older than the process.

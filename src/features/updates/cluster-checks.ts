@@ -6,6 +6,7 @@ import type { Voters } from '../../cluster/ha/quorum.ts'
 import { readVoters } from '../../cluster/ha/voters.ts'
 import { silentAfterSeconds } from '../../cluster/ha/why/why-facts.ts'
 import { Refused } from '../../core/errors.ts'
+import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { Language } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -19,6 +20,9 @@ export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[],
 
   const manager = await proxmox.managerStatus()
   const services = Object.entries(manager.services).map(([sid, { state }]) => ({ sid, state }))
+  const unfamiliar = services.find(({ state = '' }) => !isFamiliarHaState(state))
+  if (unfamiliar) throw new Refused('update-ha-guest', { guest: vmidOfSid(unfamiliar.sid), state: unfamiliar.state })
+
   await requestEach(nodes, async (node) => {
     const cephLoss = await readCephLoss(proxmox, { node })
     // The drain finds the guests that no node may receive.
@@ -48,7 +52,7 @@ export function requireSpareVotes(voters: Voters, nodes: readonly string[]): voi
 function isKnownToHa(node: string, { nodes, lrms, timestamp = 0 }: ManagerStatus): boolean {
   const state = nodes[node]
   const lrm = lrms[node]
-  if (state === undefined || lrm?.timestamp === undefined) return true
+  if (state === undefined || lrm?.timestamp === undefined) return false
   if (timestamp - lrm.timestamp > silentAfterSeconds) return false
   return state === 'online' || (state === 'maintenance' && lrm.mode === 'maintenance')
 }

@@ -32,7 +32,7 @@ const several = defineWorker({
   async run({ payload, part }) {
     const jobs = several.parts!(payload)
     for (const [i, job] of jobs.entries()) await part({ n: i + 1, of: jobs.length }, job)
-    return { verified: known(jobs.length) }
+    return { verified: known(payload.kinds) }
   },
 })
 

@@ -2,6 +2,7 @@ import { Refused } from '../../../core/errors.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
 import { type HaSite, sidOf } from '../../guests/ha-state.ts'
 import type { PowerReader } from '../power-device.ts'
+import { refuseAmbiguousDevice } from '../power-device.ts'
 
 /** How long a job waits for a person to paste its lines, and how often it looks for their result. */
 export const pasteTimes = { everyMs: 2000, withinMs: 15 * 60_000 }
@@ -37,6 +38,10 @@ export async function refuseIfAnswering(
 
 /** @throws Refused `node-still-powered` if the BMC of one of the nodes reports any state but off, `node-power-unknown` if it cannot be read */
 export async function refuseIfPowered(devices: PowerReader, nodes: readonly string[]): Promise<void> {
+  for (const means of nodes.map((node) => devices.means(node))) {
+    if (means.ambiguity?.restore === 'redfish') refuseAmbiguousDevice(means)
+  }
+
   for (const node of nodes.filter((name) => devices.means(name).restore === 'redfish')) {
     const state = await devices.readPower(node)
     if (state === 'unknown') throw new Refused('node-power-unknown', { node })

@@ -1,6 +1,7 @@
 // The second half of a join: waits until the new node has a vote and a certificate, and repairs a missing certificate.
 import { Refused } from '../../../core/errors.ts'
 import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+import { requireSameCluster } from '../../../proxmox/cluster-identity.ts'
 import { isSuccess, logInAsRoot, readFailure } from '../root-login.ts'
 import { isMember, type Membership, readMembership } from './join-facts.ts'
 import { explainJoinFailure, findJoinReasons, maxClockDifferenceSeconds } from './join-rules.ts'
@@ -113,7 +114,7 @@ export async function waitUntilComplete(
 async function readJoinedNode({ payload: { host }, proxmox, root }: JoinContext): Promise<JoinedNode> {
   const viaOtherNodes = { avoid: [host] }
   const info = await observe(proxmox.joinInfo(undefined, viaOtherNodes))
-  const fingerprint = info.isKnown && info.value.members.find(({ name }) => name === host)?.fingerprint
+  const fingerprint = info.isKnown && info.value?.members.find(({ name }) => name === host)?.fingerprint
   if (!fingerprint) return { answers: false, shown: false }
 
   const [version, showsCertificate] = await Promise.all([
@@ -154,6 +155,7 @@ export async function createCertificate(
   async function restartProxy(): Promise<void> {
     const client = task?.client ?? (await logInAsRoot(root, { host }, password!, names))
     try {
+      if (!task) await requireSameCluster(client, context.proxmox, host)
       await client.restartService(host, 'pveproxy')
     } finally {
       // The client of the join task is closed by the worker.

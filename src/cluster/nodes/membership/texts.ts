@@ -1,4 +1,5 @@
 import { translateErrors } from '../../../core/translate.ts'
+import { ownershipErrorsEn, ownershipErrorsEs } from '../ownership.ts'
 
 export const joinAddressErrorsEn = {
   'join-bad-address': {
@@ -113,6 +114,7 @@ export const joinAddressErrorsEs = translateErrors(joinAddressErrorsEn, {
 /** Errors of the `cluster` commands, of `node network`, and of their workers. */
 export const clusterErrorsEn = {
   ...joinAddressErrorsEn,
+  ...ownershipErrorsEn,
   'unknown-host': {
     says: 'Unknown host: "{given}". Hosts in quorum.yaml: {hosts}. Any other host joins by its address, such as 10.0.0.4.',
     hint: 'cluster join ADDRESS',
@@ -346,6 +348,7 @@ export const clusterErrorsEn = {
 
 export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   ...joinAddressErrorsEs,
+  ...ownershipErrorsEs,
   'unknown-host': {
     says: 'Equipo desconocido: «{given}». Equipos en quorum.yaml: {hosts}. Cualquier otro se une por su dirección, como 10.0.0.4.',
     hint: 'cluster join DIRECCIÓN',
