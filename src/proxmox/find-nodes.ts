@@ -16,7 +16,7 @@ export function nodeReads(
   { api, read }: Client,
   endpoints: Endpoints,
   joinInfo: (node: undefined, options: CallOptions) => Promise<JoinInfo | undefined>,
-  knownNodes: KnownNodes | undefined,
+  knownNodes?: KnownNodes,
 ) {
   async function clusterStatus(options?: RequestOptions): Promise<ClusterStatus> {
     const call = api(options).cluster.status.$get()
