@@ -1,7 +1,7 @@
 import { Refused } from '../../../core/errors.ts'
 import { fill } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import type { Results, RunContext } from '../../../core/worker.ts'
+import type { Leftover, Results, RunContext } from '../../../core/worker.ts'
 import { firstJobOf } from '../../../engine/jobs/runs.ts'
 import { PveError } from '../../../proxmox/errors.ts'
 import type { GuestConfig, GuestRef, Params, Proxmox, Task, TaskFilter } from '../../../proxmox/port.ts'
@@ -254,8 +254,11 @@ interface FailedOrder {
 
 type FailedJob = Pick<RunContext<FailedOrder, never>, 'payload' | 'proxmox' | 'job' | 'words'> & { results: Results }
 
+/** The steps that write only to the new guest, so that nothing but its disks can remain of them without it. */
+const newGuestSteps = ['create', 'clone', 'configure', 'resize', 'isolate', 'start', 'stop', 'delete']
+
 /** The `leftovers` of a job that creates a guest: the guest, or the disks that have remained without it. */
-export async function describeLeftGuests(context: FailedJob): Promise<string[]> {
+export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]> {
   const { payload, proxmox, job, results, words } = context
   // Earlier VMIDs were given up because they belong to somebody else.
   const chosen = chosenGuests(results).at(-1)
@@ -269,7 +272,7 @@ export async function describeLeftGuests(context: FailedJob): Promise<string[]> 
   if (config && !isLeftByJob(config, job.id)) return []
 
   const values = { guest: guestTitle({ kind, vmid, name: payload.name }), node, vmid }
-  const guestLines = config ? [fill(words.guests.leftGuest, values)] : []
+  const guestLines = config ? [fill(words.guests.leftGuest, values)] : newGuestSteps.map((undone) => ({ undone }))
   const isComplete = config !== undefined && config.lock === undefined && !isEmpty(config)
   if (isComplete) return guestLines
 
