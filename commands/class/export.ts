@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isTimeZone } from '../../src/core/time.ts'
 import { classGradesTable, gradeStudent } from '../../src/features/course/classroom/gradebook.ts'
@@ -72,14 +72,14 @@ export default defineCommand({
 
     if (what === 'results') {
       const text = resultsCsv(teaching.students(), lessons, language)
-      return answer({ title: say('results'), files: [{ name: say('resultsFile'), text }] })
+      return answerPrivately({ title: say('results'), files: [{ name: say('resultsFile'), text }] })
     }
 
     const students = teaching.students().map((student) => gradeStudent(student, lessons))
     const workbook = await writeWorkbook(students, lessons, { language, tz })
     const { columns, rows } = classGradesTable(students, language)
     const preview = [columns, ...rows].map((cells) => cells.join(' | ')).join('\n')
-    return answer({
+    return answerPrivately({
       title: say('grades'),
       fields: [{ name: say('zone'), value: tz }],
       files: [{ name: say('gradesFile'), text: preview, base64: workbook.toString('base64') }],

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
-import { answer, answerPrivately, defineCommand } from '../../src/core/command.ts'
+import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { findStudent, studentRefusals } from '../../src/features/course/classroom/find-student.ts'
 import {
@@ -70,7 +70,7 @@ export default defineCommand({
     }
 
     const rows = teaching.students().map((student) => gradeStudent(student, lessons))
-    if (rows.length === 0) return answer({ title: say('title'), text: say('none') })
+    if (rows.length === 0) return answerPrivately({ title: say('title'), text: say('none') })
 
     return answerPrivately({
       title: say('title'),

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { progressTable } from '../../src/features/course/classroom/results.ts'
 import { requireTeacher, teacherRefusals } from '../../src/features/course/classroom/teaching.ts'
@@ -41,9 +41,9 @@ export default defineCommand({
     const teaching = await requireTeacher(services, asker)
     const students = teaching.students()
     const title = say('title', { count: students.length, size: teaching.size })
-    if (students.length === 0) return answer({ title, text: say('none') })
+    if (students.length === 0) return answerPrivately({ title, text: say('none') })
     const actions = [commandButton('class export', say('export')), commandButton('class grades', say('grades'))]
-    return answer({
+    return answerPrivately({
       title,
       text: say('note'),
       table: progressTable(students, teaching.lessons, asker.language),

@@ -1,4 +1,5 @@
-import { type Bilingual, spoken } from '../core/language.ts'
+import { type Bilingual, type Language, spoken } from '../core/language.ts'
+import type { Message } from '../core/message.ts'
 
 const en = {
   notStored: 'Redis does not answer: nothing was done. Try again in half a minute.',
@@ -39,6 +40,10 @@ const en = {
   homeNoRole: 'You have no role in Quorum. Ask an admin for one, or send `help` in the Messages tab.',
   homeUnreadable: 'Quorum could not read its data. Press Refresh in half a minute.',
   editIgnored: 'Quorum does not run edited messages. To run this command, send it as a new message.',
+  sentDirectly: 'This answer is private, so it goes to your direct messages with Quorum, with its files.',
+  privateNotSent: 'The answer was not sent',
+  allowDirectMessages:
+    'It is private, and Quorum could not send you a direct message. Allow direct messages from Quorum, then ask again.',
   seeDirectMessages: 'Progress, the result and any files are in your direct messages with Quorum.',
 }
 
@@ -85,9 +90,20 @@ const words: Bilingual<typeof en> = {
     homeNoRole: 'No tienes un rol en Quorum. Pídelo a un admin, o escribe `ayuda` en la pestaña Mensajes.',
     homeUnreadable: 'Quorum no pudo leer sus datos. Presiona Actualizar en medio minuto.',
     editIgnored: 'Quorum no ejecuta mensajes editados. Para ejecutar este comando, envíalo en un mensaje nuevo.',
+    sentDirectly: 'Esta respuesta es privada, así que va a tus mensajes directos con Quorum, con sus archivos.',
+    privateNotSent: 'No se envió la respuesta',
+    allowDirectMessages:
+      'Es privada, y Quorum no pudo enviarte un mensaje directo. Permite los mensajes directos de Quorum y pídela de nuevo.',
     seeDirectMessages: 'El progreso, el resultado y los archivos están en tus mensajes directos con Quorum.',
   },
 }
 
 /** Texts that a platform adapter shows itself, since no card can be stored. */
 export const say = (key: keyof typeof en, locales: readonly string[]): string => words[spoken(...locales) ?? 'en'][key]
+
+/** Stands in for a private answer that cannot reach its reader. It says nothing of that answer, since others may see it. */
+export const describeUnsentAnswer = (language: Language): Message => ({
+  title: words[language].privateNotSent,
+  state: 'warning',
+  text: words[language].allowDirectMessages,
+})

@@ -51,7 +51,11 @@ export interface Phrases {
 }
 
 /** What a command answers with instead of a job. Without a state it is grey (`info`), and claims nothing. */
-export type Answer = Partial<Message> & { title: string }
+export type Answer = Partial<Message> & {
+  title: string
+  /** Set by `answerPrivately`. It is part of the answer, so that code which adds to an answer keeps it private. */
+  isPrivate?: true
+}
 
 /** The same thing by hand: shown by `--explain`, so that students learn and auditors can read. */
 export interface Explanation {
@@ -115,16 +119,12 @@ export interface ActPlan {
 /** A plan that changes something: by a job, or at once. */
 export type ChangePlan = ActPlan | RunPlan
 
-export type Plan = { kind: 'answer'; answer: Answer; isPrivate?: true } | ChangePlan
+export type Plan = { kind: 'answer'; answer: Answer } | ChangePlan
 
 export const answer = (message: Answer): Plan => ({ kind: 'answer', answer: message })
 
-/** An answer that others in the channel do not see. It cannot have files, because Slack shares those with the whole channel. */
-export const answerPrivately = (message: Omit<Answer, 'files'>): Plan => ({
-  kind: 'answer',
-  answer: message,
-  isPrivate: true,
-})
+/** An answer that only its asker sees, with its files. Where a chat cannot do that, it is not sent and the asker is told. */
+export const answerPrivately = (message: Answer): Plan => answer({ ...message, isPrivate: true })
 
 export const run = (
   job: JobRequest,

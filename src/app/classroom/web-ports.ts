@@ -18,17 +18,25 @@ import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
 
+/** The teacher's page sends its commands to this channel. */
+const teachersChannel = 'class'
+
 const isOwnChannel = (identity: string, channel: string): boolean => conversationOf(identity) === `web:${channel}`
 const isPrivate = (channel: string): boolean => isCourseChannel(`web:${channel}`)
 
-/** Adds the course to the web chat. A student's channel is in no list, and nobody else reads or writes there, whatever their role. */
+/**
+ * Adds the course to the web chat. A student's channel is in no list, and nobody else reads or writes there, whatever their role.
+ * Only teachers list and read the teachers' channel.
+ */
 export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { classroom: ClassroomPorts } {
   return {
     ...ports,
     classroom: classroomPorts(registry),
     listChannels: async () => (await ports.listChannels()).filter(({ name }) => !isPrivate(name)),
-    mayRead: async (identity, channel) =>
-      isPrivate(channel) ? isOwnChannel(identity, channel) : ports.mayRead(identity, channel),
+    async mayRead(identity, channel) {
+      if (channel === teachersChannel) return registry.isTeacher(identity)
+      return isPrivate(channel) ? isOwnChannel(identity, channel) : ports.mayRead(identity, channel)
+    },
     mayWrite: (identity, channel) => !isPrivate(channel) || isOwnChannel(identity, channel),
     async complete(request) {
       if (!isCourseChannel(request.channel)) return ports.complete(request)

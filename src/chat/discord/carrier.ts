@@ -12,7 +12,7 @@ import {
   type ShownCard,
   withNote,
 } from '../cards.ts'
-import { say } from '../texts.ts'
+import { describeUnsentAnswer, say } from '../texts.ts'
 import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
 import { Code, codeOf, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
@@ -107,6 +107,10 @@ export class DiscordCarrier {
 
   async #post(card: ShownCard, { isRetry, rootPosted, replacedPosted = '' }: PostAttempt): Promise<string> {
     const person = findOnlyReader(card)
+    const nonce = nonceOf(card.key + replacedPosted)
+    if (person !== undefined && !isRefusal(card))
+      return this.#postPrivateAnswer({ card, drawings: this.#drawingsOf(card), nonce, isRetry }, person)
+
     const interaction = await this.#privateReplies.findInteraction(card.key)
     if (person !== undefined) {
       const reply = await this.#showPrivately(card, interaction)
@@ -114,7 +118,7 @@ export class DiscordCarrier {
     }
 
     const postAs = (drawings: Drawing<object>[]): Promise<string> => {
-      const post = { card, drawings, nonce: nonceOf(card.key + replacedPosted), isRetry }
+      const post = { card, drawings, nonce, isRetry }
       return this.#postInPlace(post, rootPosted).catch((error) => this.#postElsewhere(post, rootPosted, error))
     }
     const look = this.#options.lookOf(card)
@@ -153,6 +157,10 @@ export class DiscordCarrier {
     }
 
     // Everybody saw that the cluster was being read, but how it ended concerns the asker alone.
+    if (isForOnePerson && !isRefusal(card)) {
+      await this.#delete(place)
+      return this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
+    }
     if (isForOnePerson) {
       const reply = await this.#showPrivately(card, await this.#privateReplies.findInteraction(card.key))
       if (reply.kind === 'shown') {
@@ -163,6 +171,32 @@ export class DiscordCarrier {
 
     await this.#redraw(card, place)
     return posted
+  }
+
+  /** Answers the person's interaction, else sends a direct message, else tells them in the channel that nothing was sent. */
+  async #postPrivateAnswer(post: Post, person: string): Promise<string> {
+    const { card } = post
+    try {
+      const reply = await this.#showPrivately(card, await this.#privateReplies.findInteraction(card.key))
+      if (reply.kind === 'shown') return reply.posted
+    } catch (error) {
+      if (!isGone(error)) throw error
+    }
+
+    const posted = await this.#postToTarget({ ...post, card: { ...card, target: `discord:${person}` } }).catch(
+      (error) => {
+        if (!isGone(error)) throw error
+
+        // The notice has its own key, so that an interim message of the card is not taken for it.
+        const key = `${card.key}~unsent`
+        const look = this.#options.lookOf(card)
+        const drawings = [{ body: renderShort(describeUnsentAnswer(look.language), key, person, look) }]
+        return this.#postInPlace({ ...post, card: { ...card, key }, drawings, nonce: nonceOf(key) }, undefined)
+      },
+    )
+
+    // Such a place is never edited, so the answer cannot replace the notice later.
+    return `${ephemeral}/${parsePlace(posted).message}`
   }
 
   /** After a refused post, the person who waits for the card still gets it. */
@@ -359,6 +393,9 @@ const idOf = (target: string): string => target.slice('discord:'.length)
 
 const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined =>
   onlyTo?.startsWith('discord:') ? idOf(onlyTo) : undefined
+
+/** Of the cards for one person, only a refusal may stand in a channel when it cannot be shown in private. */
+const isRefusal = ({ message }: ShownCard): boolean => message.error !== undefined
 
 /** Discord takes at most 25 characters. */
 const nonceOf = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, 25)

@@ -67,7 +67,7 @@ export async function takeModal(interaction: ModalSubmitInteraction, ports: List
 
   const event = eventOf(interaction)
   const text = completedLine(customId.slice(lineForm.length), values)
-  await acknowledgeAndStore(interaction, ports.cardOf.said(event), ports, () =>
+  await acknowledgeAndStore(interaction, [ports.cardOf.said(event)], ports, () =>
     ports.inbox.said(typedLineOf(interaction, text)),
   )
 }
@@ -78,7 +78,9 @@ async function storeClick(
   click: Pick<Click, 'action' | 'card' | 'plan' | 'values'>,
 ): Promise<void> {
   const event = eventOf(interaction)
-  await acknowledgeAndStore(interaction, ports.cardOf.clicked(event), ports, () =>
+  // A button that runs a command is answered as if the command had been typed.
+  const cards = [ports.cardOf.clicked(event), ports.cardOf.said(event)]
+  await acknowledgeAndStore(interaction, cards, ports, () =>
     ports.inbox.clicked({ event, ...askerOf(interaction), ...click }),
   )
 }

@@ -55,7 +55,7 @@ export async function takeCommand(interaction: ChatInputCommandInteraction, port
 
   const event = eventOf(interaction)
   const text = path === freeText.command ? (values[freeText.option] ?? 'help') : formatLine(path, values)
-  await acknowledgeAndStore(interaction, ports.cardOf.said(event), ports, () =>
+  await acknowledgeAndStore(interaction, [ports.cardOf.said(event)], ports, () =>
     ports.inbox.said(typedLineOf(interaction, text)),
   )
 }

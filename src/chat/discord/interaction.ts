@@ -8,6 +8,7 @@ import {
 import type { TypedLine } from '../../core/events.ts'
 import { say } from '../texts.ts'
 import { Code, isCode } from './errors.ts'
+import type { OpenInteraction } from './interaction-tokens.ts'
 import type { ListenPorts } from './listen.ts'
 import { threadKey } from './place.ts'
 
@@ -39,10 +40,11 @@ export const isAnswered = (error: unknown): boolean => isCode(error, Code.alread
 /**
  * Acknowledges an interaction at once, and stores it meanwhile. After a command Discord shows "is thinking…" to its author
  * until a card answers it; after a click on a card it shows nothing, since the card itself changes.
+ * @param cards the keys of the cards that may answer it
  */
 export async function acknowledgeAndStore(
   interaction: ChatInputCommandInteraction | ButtonInteraction | ModalSubmitInteraction,
-  card: string,
+  cards: readonly string[],
   { tokens, log }: ListenPorts,
   store: () => Promise<void>,
 ): Promise<void> {
@@ -55,12 +57,14 @@ export async function acknowledgeAndStore(
       return isCode(error, Code.alreadyAcknowledged)
     },
   )
-  tokens.keep(card, {
+  const open: OpenInteraction = {
     kind: isOnCard ? 'update' : 'reply',
     token: interaction.token,
     userId: interaction.user.id,
     acknowledged,
-  })
+  }
+  for (const card of cards) tokens.keep(card, open)
+
   try {
     await store()
   } catch (error) {

@@ -1,5 +1,5 @@
 import { MessageFlags, type REST, Routes } from 'discord.js'
-import { type Drawing, send } from './drawings.ts'
+import { asEdit, type Drawing, send } from './drawings.ts'
 import { Code, isCode } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
 import { ephemeral } from './place.ts'
@@ -51,7 +51,8 @@ export class PrivateReplies {
     const { rest, applicationId } = this.#options
 
     // A command was acknowledged with a private "is thinking…", which the answer replaces.
-    if (kind === 'reply') return rest.patch(Routes.webhookMessage(applicationId, token), { body, files, auth: false })
+    if (kind === 'reply')
+      return rest.patch(Routes.webhookMessage(applicationId, token), { ...asEdit({ body, files }), auth: false })
 
     const hidden = { ...body, flags: body.flags | MessageFlags.Ephemeral }
     const query = new URLSearchParams({ wait: 'true' })

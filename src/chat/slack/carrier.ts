@@ -1,5 +1,6 @@
 import { pushTitleOf } from '../../core/cards/push.ts'
-import { iconOf } from '../../core/message.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
+import { iconOf, type Message } from '../../core/message.ts'
 import {
   type DeliveryErrors,
   type FindRequester,
@@ -9,7 +10,7 @@ import {
   type ShownCard,
   withNote,
 } from '../cards.ts'
-import { say } from '../texts.ts'
+import { describeUnsentAnswer, say } from '../texts.ts'
 import type { SlackClients } from './clients.ts'
 import { classifyFailure, isThreadClosed } from './failure.ts'
 import { filesAsText, uploadFiles, uploadsOf } from './files.ts'
@@ -68,9 +69,9 @@ export class SlackCarrier {
     const addressed = rootPosted?.startsWith('D') ? { ...card, target: targetOf(parsePlace(rootPosted).channel) } : card
 
     try {
-      const posting =
-        person === undefined ? this.#postToAll(addressed, { thread, isRetry }) : this.#postToOne(card, person)
-      const place = await posting.catch((error) => this.#postToAsker(card, error, { isRetry }))
+      const place = await (person === undefined
+        ? this.#postToAll(addressed, { thread, isRetry }).catch((error) => this.#postToAsker(card, error, { isRetry }))
+        : this.#postPrivately(card, person, { isRetry }))
       await this.#deleteReplaced(card)
       return formatPlace(place)
     } catch (error) {
@@ -94,8 +95,7 @@ export class SlackCarrier {
 
       // Everybody saw that the cluster was being read; how it ended concerns the asker alone.
       await this.#delete(place)
-      const postToAsker = (error: unknown) => this.#postToAsker(card, error, { isRetry: false })
-      return formatPlace(await this.#postToOne(card, person).catch(postToAsker))
+      return formatPlace(await this.#postPrivately(card, person, { isRetry: false }))
     } catch (error) {
       throw this.#toDeliveryError(error)
     }
@@ -109,6 +109,9 @@ export class SlackCarrier {
     const uploads = isPrivate ? [] : uploadsOf(message)
     const thread = root ?? ts
     if (uploads.length === 0) return
+
+    // Files are queued before the new place of their card is stored, so `posted` may still be its public interim message.
+    if (card.onlyTo !== undefined && !channel.startsWith('D')) throw new Error('the private card has not moved yet')
 
     try {
       const isUploaded = again && (await this.#hasFile(channel, thread, uploads[0]!.title))
@@ -127,6 +130,31 @@ export class SlackCarrier {
         throw this.#toDeliveryError(refused)
       })
     }
+  }
+
+  /** Slack shares a file with everybody in its channel, so a private card with files becomes a direct message. */
+  async #postPrivately(card: ShownCard, person: string, attempt: Attempt): Promise<Place> {
+    if (uploadsOf(card.message).length === 0)
+      return this.#postToOne(card, person).catch((error) => this.#postToAsker(card, error, attempt))
+
+    const { language } = this.#options.lookOf(card)
+    try {
+      const place = await this.#postToAll({ ...card, target: targetOf(person) }, attempt)
+      const pointer: Message = { title: card.message.title, state: 'info', text: say('sentDirectly', [language]) }
+      await bestEffort(this.#postNote({ ...card, message: pointer }, person), 'the direct message notifies its reader')
+      return place
+    } catch (error) {
+      if (!['gone', 'refused', 'missing-scope'].includes(classifyFailure(error).kind)) throw error
+      return this.#postNote({ ...card, message: describeUnsentAnswer(language) }, person)
+    }
+  }
+
+  /** Tells a person something where they have asked, also if the bot may not post there. */
+  #postNote(note: ShownCard, person: string): Promise<Place> {
+    return this.#postToOne(note, person).catch(async (error) => {
+      if (classifyFailure(error).kind === 'gone') await this.#respond(note)
+      throw error
+    })
   }
 
   /**

@@ -28,7 +28,7 @@ export interface Card {
   /** The card is about this student's simulated cluster, and its buttons act there. */
   student?: Identity
 
-  /** Shown to this person only, where the platform can do that. */
+  /** Shown to this person only. Where the platform cannot do that, others may see a refusal, but no other card. */
   onlyTo?: Identity
   /** People and groups that its message notifies when it is posted. Quorum chooses them; no text of a card does. */
   mentions?: readonly Identity[]

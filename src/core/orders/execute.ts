@@ -74,9 +74,10 @@ export async function followPlan(
   // The name is looked up each time, because somebody else may go on with an order, such as an update that has stopped.
   const order = { ...planned, requesterName: services.access.nameOf(planned.requester) }
   if (plan.kind === 'answer') {
-    const isForRequesterOnly = plan.isPrivate && !isDirectMessage({ identity: order.requester, target: order.target })
+    const { isPrivate, ...message } = plan.answer
+    const isForRequesterOnly = isPrivate && !isDirectMessage({ identity: order.requester, target: order.target })
     const addressed = isForRequesterOnly ? { ...order, onlyTo: order.requester } : order
-    return showAnswer(addressed, { state: 'info', ...plan.answer }, services, form)
+    return showAnswer(addressed, { state: 'info', ...message }, services, form)
   }
   if (order.explain)
     return showAnswer(order, explainedCard(order, plan, services.words[order.language]), services, form)

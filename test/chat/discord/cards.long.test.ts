@@ -258,3 +258,44 @@ test('a connection that Discord ends for good is not called connected', async ()
   await discord.until(() => !connection.connected())
   await discord.until(() => logged.includes('Discord ended the connection for good {"code":4004}'))
 })
+
+describe.each(['at once', 'after an interim card'])('a private answer %s, whose token has expired', (when) => {
+  const grades: Message = {
+    title: 'Grades',
+    text: 'luis: 4',
+    state: 'info',
+    files: [{ name: 'grades.csv', text: 'luis,4' }],
+  }
+
+  async function deliver(directMessages: 'open' | 'closed') {
+    const { discord, carrier, said, advance, card } = await adapter({
+      users: [{ name: 'ana', takesDms: directMessages === 'open' }],
+    })
+    await discord.slash('vm start', { guest: 'web1' }, inGeneral)
+    await discord.until(() => said.length === 1 && discord.ephemerals('ana').length === 1)
+    advance(16 * 60_000)
+
+    const interim = card(running, { key: cardOf.said(said[0]!.event) })
+    const answer = { ...interim, message: grades, onlyTo: `discord:${discord.users.ana}` }
+    const posted = await (when === 'at once'
+      ? carrier.post(answer, false, undefined)
+      : carrier.edit(answer, await carrier.post(interim, false, undefined), undefined))
+
+    // A delivery is repeated after a crash.
+    await carrier.edit(answer, posted, undefined)
+    isClean(discord)
+    return discord
+  }
+
+  test('is a direct message with its files', async () => {
+    const discord = await deliver('open')
+    expect(discord.messages('dm-ana').map(({ files }) => files)).toEqual([['grades.csv']])
+    expect(discord.messages('general')).toEqual([])
+  })
+
+  test('is not sent if direct messages are closed, and its reader is told', async () => {
+    const messages = (await deliver('closed')).messages('general')
+    expect(messages.map(textOf)).toEqual([expect.stringContaining('The answer was not sent')])
+    expect(JSON.stringify(messages)).not.toMatch(/grades|luis/i)
+  })
+})

@@ -190,3 +190,28 @@ describe('a card in Slack', () => {
     expect(slack.violations).toEqual([])
   })
 })
+
+describe('a private answer with a file', () => {
+  const grades: Message = { title: 'Grades', state: 'info', files: [{ name: 'grades.csv', text: 'luis,4' }] }
+  const inChannel = (key: string, message: Message) => ({ key, target: `slack:${slack.channels.still}`, message })
+  const forAna = (key: string) => ({ ...inChannel(key, grades), onlyTo: `slack:${slack.users.ana}` })
+
+  test('leaves its public interim card for direct messages, even if the file is sent first', async () => {
+    const carrier = toSlack()
+    const interim = await carrier.post(inChannel('slow', { title: 'Reading…', state: 'running' }), false, undefined)
+    await expect(carrier.attach(forAna('slow'), interim, false)).rejects.toThrow('has not moved')
+
+    await carrier.attach(forAna('slow'), await carrier.edit(forAna('slow'), interim, undefined), true)
+    expect(JSON.stringify(slack.messages(await slack.dm('ana')))).toContain('grades.csv')
+    expect(slack.messages('still')).toEqual([])
+  })
+
+  test('is not sent if Slack refuses the direct message, and its reader is told', async () => {
+    const carrier = toSlack()
+    slack.error('chat.postMessage', 'messages_tab_disabled', 2)
+
+    await carrier.attach(forAna('closed'), await carrier.post(forAna('closed'), false, undefined), false)
+    expect(read(slack.ephemerals('ana').at(-1))).toContain('The answer was not sent')
+    expect(slack.messages('still')).toEqual([])
+  })
+})

@@ -42,6 +42,8 @@ export function createWebhooksApi(parts: {
   const update: Handler = (request) => {
     const message = messageOf(request)
     check(request, isWaiting(message) ? undefined : message)
+    const keepsFiles = fields(request.body).attachments === undefined
+    message.files = keepsFiles ? [...message.files, ...request.files] : request.files
     transcript.edit(message, fields(request.body))
     return messageJson(message, applicationId)
   }

@@ -136,3 +136,40 @@ test('a teacher in Slack sees the grades in private, and gets the workbook', asy
   await until(() => JSON.stringify(slack.messages(channel)).includes('.xlsx'), 'the workbook')
   expect(slack.violations).toEqual([])
 })
+
+test('Slack: the button of an export sends the file to direct messages, and the channel gets nothing', async () => {
+  const channel = await slack.dm('luis')
+  const privateCard = (text: string) =>
+    slack.until(() => slack.ephemerals('luis').find((one) => read(one).includes(text)))
+
+  await slack.slash('/pve', 'class progress', { user: 'luis', channel: 'ops' })
+  await slack.click({ user: 'luis', target: await privateCard('places taken'), actionId: 'Export results' })
+
+  await until(() => JSON.stringify(slack.messages(channel)).includes('results.csv'), 'the file')
+  await privateCard('your direct messages')
+  expect(slack.messages('ops')).toEqual([])
+  expect(slack.violations).toEqual([])
+})
+
+test('Discord: the button of an export shows the file to the teacher alone', async () => {
+  const publicCount = discord.messages('ops').length
+  const privateCard = (text: string) =>
+    discord.until(() => discord.ephemerals('eva').find((one) => textOf(one).includes(text)))
+
+  await discord.click({ user: 'eva', message: await privateCard('Grades of the class'), button: 'Export gradebook' })
+  await discord.slash('class export', {}, { user: 'eva', channel: 'ops' })
+
+  expect((await privateCard('Gradebook of the class')).files).toEqual(['grades.xlsx'])
+  expect((await privateCard('Results of the class')).files).toEqual(['results.csv'])
+  expect(discord.messages('ops')).toHaveLength(publicCount)
+  expect(discord.violations).toEqual([])
+})
+
+test('results that a sentence asks for are as private as those of the exact command', async () => {
+  const countCards = () => slack.ephemerals('luis').filter((one) => read(one).includes('places taken')).length
+  const countBefore = countCards()
+
+  await slack.slash('/pve', 'class progress for me please', { user: 'luis', channel: 'ops' })
+  await slack.until(() => countCards() > countBefore)
+  expect(slack.messages('ops')).toEqual([])
+})

@@ -1,8 +1,11 @@
+import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Registry } from '../../../../src/app/classroom/registry.ts'
+import { WebSignIn } from '../../../../src/cluster/access/web-sign-in.ts'
 import type { ListedMessage } from '../../../../src/core/message.ts'
+import { Seal } from '../../../../src/engine/store/seal.ts'
 import { until } from '../../../until.ts'
-import { type CourseBot, startCourseBot } from './course-bot.ts'
+import { anyPort, type CourseBot, startCourseBot } from './course-bot.ts'
 
 type Person = ReturnType<CourseBot['student']>
 
@@ -148,4 +151,29 @@ test('a typed "yes" confirms a cut, and a reset afterwards does not count as a r
 test('a restore needs no confirmation, and students learn of it', async () => {
   expect((await teacher.say('class restore pve3 network')).message.state).toBe('ok')
   await ana.card(({ message }) => message.title === 'Red de pve3 conectada por Marta')
+})
+
+test("a signed-in viewer gets neither the teachers' channel nor an export in another one", async () => {
+  await teacher.say('class export grades')
+  await course.student('admin', 'en', 'general').say('class export grades')
+
+  const { config, key } = course.parts
+  await course.restart({
+    chat: { web: { listen: anyPort, signIn: 'link' } },
+    roles: [...config.roles, { role: 'viewer', who: ['web:ana'] }],
+  })
+  const store = { redis: course.testRedis.connection(), prefix: config.redis.prefix, seal: new Seal(key) }
+  const sessions = new WebSignIn({ ...store, now: Date.now, random: randomBytes })
+  const readAs = async (identity: string, path: string): Promise<string> => {
+    const { cookie } = await sessions.open(identity)
+    return (await fetch(`${course.bot().web}/api/${path}`, { headers: { cookie: `quorum=${cookie}` } })).text()
+  }
+
+  expect(await readAs('web:admin', 'messages?channel=class')).toContain('.xlsx')
+  expect(await readAs('web:admin', 'messages?channel=general')).toContain('.xlsx')
+  expect(JSON.parse(await readAs('web:ana', 'channels')).channels).toMatchObject([{ name: 'general' }])
+  expect(await readAs('web:ana', 'messages?channel=class')).toContain('no-role')
+  expect(JSON.parse(await readAs('web:ana', 'messages?channel=general')).messages).toMatchObject([
+    { author: 'web:admin' },
+  ])
 })
