@@ -1,6 +1,7 @@
 /** Takes the clicks on buttons and the submitted forms that Discord delivers. */
 import { type ButtonInteraction, MessageFlags, type ModalSubmitInteraction } from 'discord.js'
 import type { Click } from '../../core/events.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { spoken } from '../../core/language.ts'
 import { type FormField, readButtonId } from '../../core/message.ts'
 import { say } from '../texts.ts'
@@ -22,7 +23,10 @@ export async function takeButton(interaction: ButtonInteraction, ports: ListenPo
     return
   }
 
-  const form = await withTimeLimit(lookUpMs, findForm(interaction, ports, button)).catch(() => undefined)
+  const form = await bestEffort(
+    withTimeLimit(lookUpMs, findForm(interaction, ports, button)),
+    'the click is then answered by a card',
+  )
   if (form) await interaction.showModal(modal(form.title, interaction.customId, form.fields))
   else await storeClick(interaction, ports, button)
 }

@@ -1,5 +1,6 @@
 /** Takes Discord's slash commands, and completes their options while people type. */
 import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'discord.js'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { listMissingArguments } from '../../core/parsing/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { acknowledgeAndStore, askerOf, eventOf, isAnswered, lookUpMs, typedLineOf } from './interaction.ts'
@@ -35,7 +36,8 @@ export async function completeOption(interaction: AutocompleteInteraction, ports
   const path = readCommandPath(interaction)
 
   const request = { ...askerOf(interaction), path, values, argument: name, typed: String(value), most: maxChoices }
-  const found = await withTimeLimit(completionTimeoutMs, ports.argumentHelp.complete(request)).catch(() => [])
+  const completing = withTimeLimit(completionTimeoutMs, ports.argumentHelp.complete(request))
+  const found = (await bestEffort(completing, 'these are only suggestions')) ?? []
 
   const choices = found
     .filter((choice) => choice.value !== '' && choice.value.length <= maxChoiceLength)
@@ -71,7 +73,7 @@ async function openForm(
   if (customId.length > maxCustomIdLength) return 'no-form'
 
   const lookup = argumentHelp.missingFields({ ...askerOf(interaction), path, values })
-  const fields = await withTimeLimit(lookUpMs, lookup).catch(() => undefined)
+  const fields = await bestEffort(withTimeLimit(lookUpMs, lookup), 'the card then asks for what is missing')
   if (!fields?.some(({ required, type }) => required && type !== 'secret')) return 'no-form'
 
   try {

@@ -1,6 +1,7 @@
 import type { App, BlockAction } from '@slack/bolt'
 import type { ModalView } from '@slack/types'
 import type { OpenForm } from '../../core/cards/forms.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { say } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { classifyFailure } from './failure.ts'
@@ -95,7 +96,10 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
     const identity = identityOf(body.user.id)
     // One value can make an advanced field necessary, such as the server for the type of a storage.
     if (Object.keys(faults).length > 0 && hasMoreOptions(view)) {
-      const form = await withTimeLimit(findTimeoutMs, forms.reopen({ ...metadata, identity })).catch(() => undefined)
+      const form = await bestEffort(
+        withTimeLimit(findTimeoutMs, forms.reopen({ ...metadata, identity })),
+        'the person is told that the form did not load',
+      )
       if (form) return ack({ response_action: 'update', view: withAllFields(view, form, faults) })
     }
 
@@ -131,7 +135,8 @@ function listenToSuggestions(app: App, { forms }: ListenPorts): void {
 
     const asker = { ...metadata, identity: identityOf(body.user.id) }
     const field = options.action_id.slice(fieldAction.length)
-    const found = await withTimeLimit(completeTimeoutMs, forms.choices(asker, field, options.value)).catch(() => [])
+    const completing = withTimeLimit(completeTimeoutMs, forms.choices(asker, field, options.value))
+    const found = (await bestEffort(completing, 'these are only suggestions')) ?? []
     await ack({ options: selectOptions(found, options.value) })
   })
 }

@@ -1,4 +1,5 @@
 import type { webApi } from '@slack/bolt'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { Identity, Membership } from '../../core/roles.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { withTimeLimit } from '../time-limit.ts'
@@ -68,7 +69,7 @@ export class SlackMembership implements Membership {
   /** The language tag of a person, such as `es-EC`; empty if Slack does not say it in time. */
   async localesOf(user: string): Promise<string[]> {
     const request = this.#members.get(user, () => this.#fetchMember(user), localeFreshMs)
-    const member = await withTimeLimit(localeTimeoutMs, request).catch(() => undefined)
+    const member = await bestEffort(withTimeLimit(localeTimeoutMs, request), 'the default language is used')
     return member?.locale === undefined ? [] : [member.locale]
   }
 

@@ -1,3 +1,4 @@
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { Rendered } from './render.ts'
 
 /** Slack's limits: five answers within 30 minutes. */
@@ -48,13 +49,14 @@ export class ResponseUrls {
     if (isExpired) return false
 
     entry.uses += 1
-    const response = await fetch(entry.url, {
+    const sending = fetch(entry.url, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ response_type: 'ephemeral', replace_original: false, text, blocks }),
       signal: AbortSignal.timeout(requestTimeoutMs),
       redirect: 'error',
-    }).catch(() => undefined)
+    })
+    const response = await bestEffort(sending, 'a failure is reported as not sent')
     return response?.ok === true
   }
 }
