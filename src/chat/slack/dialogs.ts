@@ -98,7 +98,7 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
     if (Object.keys(faults).length > 0 && hasMoreOptions(view)) {
       const form = await bestEffort(
         withTimeLimit(findTimeoutMs, forms.reopen({ ...metadata, identity })),
-        'the person is told that the form did not load',
+        'the faults are then shown in the form as it is',
       )
       if (form) return ack({ response_action: 'update', view: withAllFields(view, form, faults) })
     }
