@@ -3,6 +3,7 @@ import { guestTitle } from '../src/cluster/guests/guest.ts'
 import { arg } from '../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../src/core/command.ts'
 import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
+import { bestEffort } from '../src/core/evidence/observed.ts'
 import { findGuest, readResources } from '../src/core/guests/find.ts'
 import { fill } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
@@ -85,7 +86,7 @@ export default defineCommand({
     // The list of guests needs the tasks too, and those who ask at the same moment share one request.
     const [{ nodes, guests }, tasks, earlier] = await Promise.all([
       readResources(proxmox, signal),
-      proxmox.clusterTasks({ signal }).catch(() => undefined),
+      bestEffort(proxmox.clusterTasks({ signal }), 'the card says that the tasks are unknown'),
       services.counters.read(cluster),
     ])
 

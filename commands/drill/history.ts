@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { bestEffort } from '../../src/core/evidence/observed.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import type { Message } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -61,7 +62,10 @@ export default defineCommand({
     const reader = { ...asker, words }
     const trend = drillTrend(reports, reader)
     const [groups, pictureUrl] = await Promise.all([
-      readProvenGroups(proxmox, services.drills, { cluster, signal }).catch(() => undefined),
+      bestEffort(
+        readProvenGroups(proxmox, services.drills, { cluster, signal }),
+        'the card then lists no group as proven',
+      ),
       trend && services.drills.draw({ kind: 'trend', trend }),
     ])
 

@@ -1,4 +1,5 @@
 import { listAbsentNodes, listUpNodes } from '../core/evidence/node-liveness.ts'
+import { bestEffort } from '../core/evidence/observed.ts'
 import { requestEach } from '../core/parallel.ts'
 import type { Client } from './api.ts'
 import type { RequestOptions } from './http/engine.ts'
@@ -46,7 +47,7 @@ export class MissingStatistics {
     if (unreported.length === 0 && !resources.storages.some(needsAsking)) return resources
 
     const statusCall = api({ ...callOptions, timeoutMs }).cluster.status.$get()
-    const status = await read(ClusterStatusReply, statusCall).catch(() => undefined)
+    const status = await bestEffort(read(ClusterStatusReply, statusCall), 'what is missing stays unknown')
     if (!status) return resources
 
     // A slow read would otherwise be repeated through each other endpoint, and all of them lead to the same node.
@@ -67,9 +68,9 @@ export class MissingStatistics {
     const { api, read } = this.#client
     const nodeApi = api(options).nodes.$(name)
     const [statistics, vms, containers] = await Promise.all([
-      read(NodeStatisticsReply, nodeApi.status.$get()).catch(() => ({})),
-      read(GuestStatisticsReply, nodeApi.qemu.$get()).catch(() => []),
-      read(GuestStatisticsReply, nodeApi.lxc.$get()).catch(() => []),
+      bestEffort(read(NodeStatisticsReply, nodeApi.status.$get()), 'what is missing stays unknown'),
+      bestEffort(read(GuestStatisticsReply, nodeApi.qemu.$get()), 'what is missing stays unknown', []),
+      bestEffort(read(GuestStatisticsReply, nodeApi.lxc.$get()), 'what is missing stays unknown', []),
     ])
 
     Object.assign(resources.nodes.find((node) => node.name === name)!, statistics, { status: 'online' })
@@ -82,7 +83,7 @@ export class MissingStatistics {
     const { api, read } = this.#client
     const { node, storage } = entry
     const call = api(options).nodes.$(node).storage.$get({ storage })
-    const active = await read(StorageStatisticsReply, call).catch(() => [])
+    const active = await bestEffort(read(StorageStatisticsReply, call), 'what is missing stays unknown', [])
     const figures = active.find((row) => row.storage === storage)
     if (figures) Object.assign(entry, figures)
     else this.#failedStorages.add(keyOf(entry))

@@ -1,3 +1,4 @@
+import { bestEffort } from '../core/evidence/observed.ts'
 import type { CallOptions, ClusterStatus, Proxmox } from './port.ts'
 import { compareNames } from './stable-order.ts'
 
@@ -38,7 +39,7 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
   async function chooseRoute(): Promise<Route> {
     if (!found || now() - found.at >= validForMs) {
       // If the check fails, the call itself fails as well and reports the error.
-      found = { at: now(), route: findRoute().catch(() => ({})) }
+      found = { at: now(), route: bestEffort(findRoute(), 'the call reports its own failure', {}) }
     }
 
     const route = await found.route

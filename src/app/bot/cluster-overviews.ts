@@ -3,6 +3,7 @@ import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum }
 import { computeQuorum, parseQdevice } from '../../cluster/ha/quorum.ts'
 import { hasStatistics } from '../../cluster/nodes/describe-node.ts'
 import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import type { Guest, Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'
 
@@ -62,7 +63,10 @@ export class ClusterOverviews {
     const known = this.#reads.get(name)
     if (known && now() < known.expiresAtMs) return known.snapshot
 
-    const snapshot = withTimeLimit(readTimeoutMs, readSnapshot(clusters.get(name))).catch(() => undefined)
+    const snapshot = bestEffort(
+      withTimeLimit(readTimeoutMs, readSnapshot(clusters.get(name))),
+      'the panel says that the cluster does not answer',
+    )
     const read = { snapshot, expiresAtMs: Number.POSITIVE_INFINITY }
     this.#reads.set(name, read)
     void snapshot.then(() => {
@@ -75,8 +79,8 @@ export class ClusterOverviews {
 async function readSnapshot(proxmox: Proxmox): Promise<Snapshot> {
   const [resources, quorum, tasks] = await Promise.all([
     proxmox.resources(),
-    readQuorum(proxmox).catch((): PanelQuorum => ({ state: 'unknown' })),
-    proxmox.clusterTasks().catch(() => undefined),
+    bestEffort(readQuorum(proxmox), 'the panel shows it as unknown', { state: 'unknown' }),
+    bestEffort(proxmox.clusterTasks(), 'the panel shows them as unknown'),
   ])
   return { resources, quorum, tasks }
 }
@@ -86,7 +90,10 @@ async function readQuorum(proxmox: Proxmox): Promise<PanelQuorum> {
   if (!cluster) return { state: 'standalone' }
 
   const state = cluster.quorate ? 'quorate' : 'lost'
-  const voters = await Promise.all([proxmox.votes(), proxmox.qdevice()]).catch(() => undefined)
+  const voters = await bestEffort(
+    Promise.all([proxmox.votes(), proxmox.qdevice()]),
+    'the panel then shows no count of votes',
+  )
   if (!voters) return { state }
 
   const [votes, device] = voters

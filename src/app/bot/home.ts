@@ -8,6 +8,7 @@ import { shortTitle } from '../../core/cards/order-card.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { Refused, Unavailable } from '../../core/errors.ts'
 import type { Click, DispatchServices } from '../../core/events.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { fill, type Locale } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
 import { listCopies } from '../../core/orders/approvals.ts'
@@ -118,7 +119,10 @@ export class HomeReader {
     const rights = await requesterRights(order, services)
     const key = JSON.stringify([cluster, locale, rights])
     const reading = this.#statuses.get(key, () => this.#askStatus(order))
-    const status = await withTimeLimit(statusTimeoutMs, reading).catch(() => undefined)
+    const status = await bestEffort(
+      withTimeLimit(statusTimeoutMs, reading),
+      'the tab says that the cluster does not answer',
+    )
     if (status && !isSilence(status.message.error?.code)) return status
 
     const outage = await buildOutageMessage(services.power, cluster, locale)

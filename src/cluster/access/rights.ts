@@ -1,3 +1,4 @@
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { AccessRole, AclEntry, Proxmox } from '../../proxmox/port.ts'
 
 /** The permissions of one API token, in a form that can be stored as JSON. */
@@ -33,8 +34,8 @@ export async function readTokenRights(
   try {
     const permissions = await proxmox.permissions(options)
     const [acl, roles] = await Promise.all([
-      proxmox.accessList(options).catch(() => []),
-      proxmox.accessRoles(options).catch(() => undefined),
+      bestEffort(proxmox.accessList(options), 'it only refines the advice', []),
+      bestEffort(proxmox.accessRoles(options), 'it only refines the advice'),
     ])
 
     const rights: TokenRights = { token, permissions }

@@ -1,5 +1,6 @@
 /** Tells the backups of a guest from those of a deleted guest that had its VMID. See docs/guide/backups.md, "Reused VMIDs". */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { isSameGuestSince, readVmidEvents, type VmidEvent } from '../../core/guests/guest-history.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest, GuestConfig, Resources } from '../../proxmox/port.ts'
@@ -128,7 +129,7 @@ async function selectForEachGuest(
 
     if (isOnOnlineNode(resources, guest) && inspectionsLeft > 0) {
       inspectionsLeft--
-      const byConfig = await selectByConfig(context, guest, ofVmid).catch(() => undefined)
+      const byConfig = await bestEffort(selectByConfig(context, guest, ofVmid), 'the guest is listed as unchecked')
       if (byConfig) return byConfig
     }
 

@@ -1,6 +1,7 @@
 import type { z } from 'zod'
 import { arg } from '../../core/args.ts'
 import { Refused } from '../../core/errors.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { Words } from '../../core/ports.ts'
 import type { CallOptions, GuestConfig, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { isOn, parseOptions, printOptions } from './config/grammar.ts'
@@ -112,7 +113,7 @@ export const readAddresses = (
   proxmox: Proxmox,
   guest: GuestRef,
   options?: CallOptions,
-): Promise<string[] | undefined> => proxmox.guestAddresses(guest, options).catch(() => undefined)
+): Promise<string[] | undefined> => bestEffort(proxmox.guestAddresses(guest, options), 'the addresses are then unknown')
 
 /** Before Proxmox VE 9 the guest agent needs `VM.Monitor`, which allows much more. Without it the addresses are unknown. */
 export const asksAgent = { path: '/vms/{vmid}', privileges: ['VM.GuestAgent.Audit'], since: 9 } as const

@@ -340,7 +340,7 @@ export const guestErrorsEn = {
     hint: 'ha add {guest} anyway:true   # or first add {nodes} under "Resource Mappings" in Proxmox',
   },
   'ha-start-unknown': {
-    says: 'Whether {name} can start on {nodes} is unknown: the mapping or replication of {key} ({storage}) cannot be read.',
+    says: 'Whether {name} can start on {nodes} is unknown: the bridge, mapping or replication of {key} ({storage}) cannot be read.',
     hint: 'ha add {guest} anyway:true   # or first give the read token the role PVEAuditor on /',
   },
   'affinity-conflict': { says: 'An HA affinity rule does not allow this.', hint: 'ha rules' },
@@ -461,7 +461,7 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
     hint: 'ha add {guest} anyway:true   # o agrega antes {nodes} en «Resource Mappings» de Proxmox',
   },
   'ha-start-unknown': {
-    says: 'No se sabe si {name} se puede iniciar en {nodes}: no se puede leer el mapeo o la replicación de {key} ({storage}).',
+    says: 'No se sabe si {name} se puede iniciar en {nodes}: no se puede leer el bridge, el mapeo o la replicación de {key} ({storage}).',
     hint: 'ha add {guest} anyway:true   # o da antes al token de lectura el rol PVEAuditor en /',
   },
   'affinity-conflict': 'Una regla de afinidad de HA no lo permite.',

@@ -1,5 +1,6 @@
 /** Reads the hardware, network, repositories and clocks of the nodes, for `node check`. */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { seenNow } from '../../core/guests/find.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { present } from '../../proxmox/replies/parse.ts'
@@ -111,4 +112,5 @@ export function clockOffsets(rounds: readonly Readonly<Record<string, number>>[]
 /** Each request gets a signal of its own, because Node.js warns about a signal with too many listeners. */
 const deriveSignal = (signal: AbortSignal) => AbortSignal.any([signal])
 
-const orUndefined = <T>(request: Promise<T>): Promise<T | undefined> => request.catch(() => undefined)
+const orUndefined = <T>(request: Promise<T>): Promise<T | undefined> =>
+  bestEffort(request, 'each check shows a missing fact as unknown')

@@ -1,4 +1,5 @@
 import { Refused } from '../../core/errors.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { ProxmoxWriter, Scan } from '../../proxmox/port.ts'
 import type { StorageParams } from './storage-params.ts'
 
@@ -84,7 +85,10 @@ async function findRefusal(
   { scan, scanParams, param, refusal }: ExistenceCheck,
   { id, node, params }: PlannedStorage,
 ): Promise<Refused | undefined> {
-  const available = await proxmox.scanStorage(node, scan, scanParams?.(params)).catch(() => undefined)
+  const available = await bestEffort(
+    proxmox.scanStorage(node, scan, scanParams?.(params)),
+    'the job checks that the storage is active',
+  )
   const wanted = String(params[param])
   if (!available || mayExist(scan, wanted, available)) return undefined
 

@@ -1,5 +1,6 @@
 import type { ArgFacts } from '../args.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
@@ -84,7 +85,9 @@ async function listIsoImages(proxmox: ProxmoxPort): Promise<string[]> {
     (row) => !row.shared || row === isoStorages.find(({ storage }) => storage === row.storage),
   )
   const lists = await Promise.all(
-    distinct.map(({ node, storage }) => proxmox.storageContents(node, storage, 'iso').catch(() => [])),
+    distinct.map(({ node, storage }) =>
+      bestEffort(proxmox.storageContents(node, storage, 'iso'), 'these are only suggestions', []),
+    ),
   )
 
   return lists.flat().map(({ volid }) => volid.slice(volid.lastIndexOf('/') + 1))

@@ -1,4 +1,5 @@
 import type { CardClicks, DispatchServices, TypedLine } from '../events.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import { readVmidEvents } from '../guests/guest-history.ts'
 import { bindToSeenGuests, readNamedVmids } from '../guests/order-guests.ts'
 import { executeOrder } from '../orders/execute.ts'
@@ -57,7 +58,11 @@ async function findLastTaskEnd(proxmox: ProxmoxPort, upids: readonly string[]): 
   const node = upids.at(-1)?.split(':')[1]
   if (node === undefined) return undefined
 
-  const newestFirst = await proxmox.tasks(node, { source: 'all', limit: 1000 }).catch(() => [])
+  const newestFirst = await bestEffort(
+    proxmox.tasks(node, { source: 'all', limit: 1000 }),
+    'the caller then takes an earlier time',
+    [],
+  )
   return newestFirst.find(({ upid }) => upids.includes(upid))?.endtime
 }
 

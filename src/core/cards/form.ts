@@ -3,6 +3,7 @@ import { type ArgFacts, describeArg } from '../args.ts'
 import type { Command } from '../command.ts'
 import { Refused } from '../errors.ts'
 import type { DispatchServices } from '../events.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import { findGuest } from '../guests/find.ts'
 import { fill, type Language } from '../language.ts'
 import type { FormField, Message } from '../message.ts'
@@ -171,6 +172,6 @@ function chooseFieldType({ kind }: ArgFacts, offered: readonly Choice[]): FormFi
 async function listOptions(facts: ArgFacts, language: Language, proxmox: ProxmoxPort | undefined): Promise<Choice[]> {
   if (facts.kind === 'choice') return facts.options!.map((value) => ({ value, label: spellOption(value, language) }))
 
-  const offered = await choices(facts, proxmox).catch(() => [])
+  const offered = await bestEffort(choices(facts, proxmox), 'the value can still be typed', [])
   return offered.length < longListLength ? offered : []
 }

@@ -1,6 +1,7 @@
 import type { Conversation } from '../alerts.ts'
 import type { Entry } from '../catalogue.ts'
 import type { DispatchServices } from '../events.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import { dateButtons } from '../guests/guest-identity.ts'
 import type { Message, MessageError } from '../message.ts'
 import { chooseCluster } from '../orders/choose-cluster.ts'
@@ -93,7 +94,7 @@ const mayNameGuest = ({ entry, rest }: CommandLine): boolean => entry.command.cl
 
 /** The refusal must be shown whatever fails here, if only without its buttons. */
 const findCluster = (namedCluster: string | undefined, conversation: Conversation, services: DispatchServices) =>
-  chooseCluster(namedCluster, conversation, services).catch(() => undefined)
+  bestEffort(chooseCluster(namedCluster, conversation, services), 'only a button is lost')
 
 async function canRun(
   { command }: Entry,
@@ -105,6 +106,6 @@ async function canRun(
   if (command.role === 'anyone') return true
 
   const place = placeOf({ ...command, cluster: cluster ?? '' }, target)
-  const rights = await rightsFor(access, command, identity, place).catch(() => undefined)
+  const rights = await bestEffort(rightsFor(access, command, identity, place), 'only a button is lost')
   return holds(rights?.role, command.role)
 }

@@ -56,14 +56,12 @@ export const mapObserved = <T, U>(observed: Observed<T>, map: (value: T) => U): 
 
 /**
  * Ignores the failure of work on which no claim rests, such as a list for completion.
- * @param _why tells the reader of the call why nothing false can follow
+ * @param why tells the reader of the call why nothing false can follow
  */
-export async function bestEffort<T>(work: Promise<T>, _why: string): Promise<T | undefined> {
-  try {
-    return await work
-  } catch {
-    return undefined
-  }
+export function bestEffort<T>(work: Promise<T>, why: string): Promise<T | undefined>
+export function bestEffort<T>(work: Promise<T>, why: string, fallback: NoInfer<T>): Promise<T>
+export function bestEffort<T>(work: Promise<T>, _why: string, fallback?: T): Promise<T | undefined> {
+  return work.catch(() => fallback)
 }
 
 export type Conclusion<Problem> =

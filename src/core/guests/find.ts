@@ -1,5 +1,6 @@
 import { Refused } from '../errors.ts'
 import { isUp, listUpNodes } from '../evidence/node-liveness.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import { requestEach } from '../parallel.ts'
 import { closestMatches } from '../parsing/closest-matches.ts'
 import type { ProxmoxPort } from '../ports.ts'
@@ -50,7 +51,11 @@ export async function readFromNodes(
 ): Promise<Map<number, Pick<Guest, 'name' | 'status' | 'uptime'>>> {
   const lists = new Map(guests.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
   const answers = await requestEach([...lists.values()], ({ node, kind }) =>
-    proxmox.nodeGuests(node, kind, { timeoutMs: nodeListTimeoutMs }).catch(() => []),
+    bestEffort(
+      proxmox.nodeGuests(node, kind, { timeoutMs: nodeListTimeoutMs }),
+      'its guests stay as the cluster lists them',
+      [],
+    ),
   )
   return new Map(answers.flat().map((guest) => [guest.vmid, guest]))
 }

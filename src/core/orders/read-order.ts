@@ -2,6 +2,7 @@ import { shortTitle } from '../cards/order-card.ts'
 import type { Catalogue, Entry } from '../catalogue.ts'
 import { Refused } from '../errors.ts'
 import type { DispatchServices, TypedLine } from '../events.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import { type Language, type Locale, spoken } from '../language.ts'
 import type { Target } from '../message.ts'
 import { readDueAtMs } from '../parsing/due-order.ts'
@@ -72,7 +73,7 @@ export async function readLocale(
   { access, preferences, channels, defaultTz }: DispatchServices,
 ): Promise<Locale> {
   const person = access.person(identity)
-  const chosen = await preferences.language(identity).catch(() => undefined)
+  const chosen = await bestEffort(preferences.language(identity), 'another language will do')
   const language = chosen ?? person?.language ?? spoken(...locales) ?? channels.languageOf(target) ?? 'en'
   return { language, tz: person?.tz ?? defaultTz }
 }

@@ -1,6 +1,7 @@
 import { showChange } from '../cards/order-card.ts'
 import { CardStage } from '../cards/outbox.ts'
 import type { DispatchServices } from '../events.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import type { Bilingual } from '../language.ts'
 import { approvalsNeeded, mayDecideAlone } from './approvals.ts'
 import { auditOrder, planOrder } from './planning.ts'
@@ -31,7 +32,7 @@ export async function refuseUnseenApproval(card: string, services: DispatchServi
   if (hasOtherChannel || mayDecideAlone(order, services)) return false
 
   // If planning fails now, the click on the card plans again and says why.
-  const plan = await planOrder(order, services).catch(() => undefined)
+  const plan = await bestEffort(planOrder(order, services), 'the question stays open')
   if (!plan || plan.kind === 'answer') return false
   if (approvalsNeeded(order, plan, services) === 0) return false
 

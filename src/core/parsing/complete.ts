@@ -1,6 +1,7 @@
 import { describeArg, findArg } from '../args.ts'
 import { plain } from '../cards/plain.ts'
 import type { Catalogue, Entry } from '../catalogue.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import { byNeed } from '../help/everyday.ts'
 import type { Language } from '../language.ts'
 import { readSpanishKey, spellDescription, spellKey, spellOption } from '../spanish/spanish-arguments.ts'
@@ -95,7 +96,7 @@ async function valuesFor(entry: Entry, key: string, typed: string, ask: Ask): Pr
       .map((word) => ({ value: `${word} `, label: word }))
   }
 
-  const values = await completeValue(entry, key, typed, ask).catch(() => [])
+  const values = await bestEffort(completeValue(entry, key, typed, ask), 'these are only suggestions', [])
   return values.map(({ value, label, typed: word = value }) => ({ value: `${quote(word)} `, label }))
 }
 

@@ -3,6 +3,7 @@ import type { Entry } from '../catalogue.ts'
 import type { Answer } from '../command.ts'
 import { Refused } from '../errors.ts'
 import type { DispatchServices, TypedLine } from '../events.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import { fill, type Locale } from '../language.ts'
 import { type Action, commandButton, type Message } from '../message.ts'
 import { executeOrder, followPlan } from '../orders/execute.ts'
@@ -136,7 +137,9 @@ async function answerRead(reading: Reading, others: readonly Reading[], asking: 
 
 /** The answer is shown also if the other readings cannot be checked. */
 async function previewOthers(readings: readonly Reading[], asking: Asking): Promise<Offer[]> {
-  const previews = await Promise.all(readings.map((reading) => preview(reading, asking).catch(() => undefined)))
+  const previews = await Promise.all(
+    readings.map((reading) => bestEffort(preview(reading, asking), 'only an offer is lost')),
+  )
   return previews.filter(isOffer)
 }
 

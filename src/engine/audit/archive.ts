@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { type FileHandle, link, mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import type { Head } from '../../core/audit.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { readEntries, type TrailEntry, writeEntries } from './archive-file.ts'
 import { type Chain, headOf } from './chain.ts'
 
@@ -213,7 +214,8 @@ export class Archive {
     for (const name of await this.#listNames()) {
       const path = join(this.#folder, name)
       const isOld = async () => Date.now() - (await stat(path)).mtimeMs > maxDraftAgeMs
-      if (name.endsWith('.draft') && (await isOld().catch(() => false))) await rm(path, { force: true })
+      if (name.endsWith('.draft') && (await bestEffort(isOld(), 'the draft then stays', false)))
+        await rm(path, { force: true })
     }
   }
 
@@ -225,7 +227,11 @@ export class Archive {
   }
 
   async #readFloor(): Promise<{ month: string; head: Head } | undefined> {
-    const text = await readFile(join(this.#folder, floorFile), 'utf8').catch(() => '')
+    const text = await bestEffort(
+      readFile(join(this.#folder, floorFile), 'utf8'),
+      'without a floor, missing entries are reported',
+      '',
+    )
     const [month = '', ...sealed] = text.trim().split(' ')
     const head = this.#chain.openFloor(sealed.join(' '))
     return head === undefined ? undefined : { month, head }

@@ -1,4 +1,5 @@
 /** Finds the backups that failed, and whether a later one made up for each. */
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Proxmox, Task } from '../../proxmox/port.ts'
 import { type BackupResult, hasFailed, parseBackupLine } from '../watch/backup-results.ts'
@@ -34,7 +35,10 @@ export async function readBackupLogs(
 
   const logs = new Map<string, BackupResult[]>()
   await requestEach(chosen, async ({ upid }) => {
-    const log = await proxmox.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: logTimeoutMs }).catch(() => undefined)
+    const log = await bestEffort(
+      proxmox.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: logTimeoutMs }),
+      'the task is still told as failed',
+    )
     if (log) logs.set(upid, log.lines.flatMap(parseBackupLine))
   })
   return logs

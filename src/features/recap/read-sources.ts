@@ -1,5 +1,6 @@
 /** Reads all that a recap is made of. The requests grow with the nodes, and not with guests or changes. */
 import type { AuditRecord } from '../../core/audit.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Services } from '../../core/services.ts'
 import type { Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'
@@ -56,8 +57,8 @@ const minKeptTasks = 250
 export async function readPresent({ proxmox, services }: RecapContext): Promise<Present> {
   const options = { timeoutMs: clusterTimeoutMs }
   const [resources, clusterSeconds] = await Promise.all([
-    proxmox.resources(options).catch(() => undefined),
-    proxmox.nodeTime('localhost', options).catch(() => undefined),
+    bestEffort(proxmox.resources(options), 'the recap names the gap'),
+    bestEffort(proxmox.nodeTime('localhost', options), 'our own clock will do'),
   ])
 
   // Proxmox tells whole seconds, and what happened in the current one belongs to the period.
@@ -145,6 +146,10 @@ async function findHistoryStart(
   if (oldestMs <= sinceMs || tasks.length >= limit) return oldestMs
 
   const filter = { until: Math.floor(sinceMs / 1000), limit: 1 }
-  const earlier = await proxmox.tasks(oldest.node, filter, { timeoutMs: clusterTimeoutMs }).catch(() => [])
+  const earlier = await bestEffort(
+    proxmox.tasks(oldest.node, filter, { timeoutMs: clusterTimeoutMs }),
+    'the recap names the gap',
+    [],
+  )
   return earlier.length > 0 ? sinceMs : oldestMs
 }

@@ -1,3 +1,4 @@
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { type Api, type Client, send, startTask } from '../api.ts'
 import { PveError } from '../errors.ts'
@@ -121,7 +122,7 @@ async function findOsdNodesByDisks({ api, read }: Reader, options?: CallOptions)
   const versions = await read(CephVersionsReply, api(options).cluster.ceph.metadata.$get({ scope: 'versions' }))
   const lists = await requestEach(Object.keys(versions), async (node) => {
     const call = api(options).nodes.$(node).disks.list.$get({ 'include-partitions': true, skipsmart: true })
-    const disks = await read(DisksReply, call).catch(() => [])
+    const disks = await bestEffort(read(DisksReply, call), 'the OSDs are then named without their node', [])
     return disks.flatMap(({ osdIds }) => osdIds.map((id) => ({ id, node })))
   })
 

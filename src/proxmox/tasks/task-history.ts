@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { Refused } from '../../core/errors.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
+import { observe } from '../../core/evidence/observed.ts'
 import { findGuest, findNode } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Words } from '../../core/ports.ts'
@@ -52,9 +53,8 @@ export async function readTasks(
 ): Promise<{ tasks: Task[]; unreadNodes: string[] }> {
   const lists = await requestEach(nodes, async ({ name, status }) => {
     if (!isUp({ status })) return 'unread'
-    return proxmox
-      .tasks(name, { source: 'all', ...filter }, { timeoutMs: nodeTimeoutMs })
-      .catch(() => 'unread' as const)
+    const tasks = await observe(proxmox.tasks(name, { source: 'all', ...filter }, { timeoutMs: nodeTimeoutMs }))
+    return tasks.isKnown ? tasks.value : 'unread'
   })
 
   const tasks = lists.filter((list) => list !== 'unread').flat()

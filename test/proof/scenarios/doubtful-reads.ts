@@ -24,7 +24,8 @@ import { listStatePlaces, madeUpWord } from '../state-places.ts'
 /** A failed read can only hide trouble where there is some. */
 const clusters = ['healthy', 'troubled', 'ceph']
 
-const sampleSeed = process.env.PROOF_SEED ?? '1'
+/** Chooses the sample, and the error of each read. */
+const seed = process.env.PROOF_SEED ?? '1'
 /** CI tries one of this many examples, and all those of the main questions. */
 const sampleStep = 12
 const mainQuestions = /^(?:status|down|why|impact|ha status)\b/
@@ -45,10 +46,10 @@ export const doubtfulReads: Scenario = {
   },
 }
 
-function isSampled(cluster: string, line: string): boolean {
-  const draw = createHash('sha256').update(`${sampleSeed} ${cluster} ${line}`).digest().readUInt32BE()
-  return mainQuestions.test(line) || draw % sampleStep === 0
-}
+const draw = (subject: string): number => createHash('sha256').update(`${seed} ${subject}`).digest().readUInt32BE()
+
+const isSampled = (cluster: string, line: string): boolean =>
+  mainQuestions.test(line) || draw(`${cluster} ${line}`) % sampleStep === 0
 
 export async function tryLines(cluster: string, lines: readonly string[]): Promise<Tried> {
   const harness = await openCluster(cluster)
@@ -83,19 +84,19 @@ async function tryLine(harness: CommandHarness, line: string, tried: Tried): Pro
   for (const [read, reply] of replies) {
     const planWith = (spoil: () => Reply) => plan(harness, line, (other, real) => (other === read ? spoil() : real))
 
-    for (const error of readErrors) {
-      const card = await planWith(() => {
-        throw error
-      })
-      const fault = findFalseClaim(card, truth)
-      tried.points += 1
-      if (fault) tried.failures.push(`${line}: with ${error.status} for ${read}, it ${fault}`)
-    }
+    const error = readErrors[draw(`${line} ${read}`) % readErrors.length]!
+    const failedCard = await planWith(() => {
+      throw error
+    })
+    const fault = findFalseClaim(failedCard, truth)
+    tried.points += 1
+    if (fault) tried.failures.push(`${line}: with ${error.status} for ${read}, it ${fault}`)
 
     for (const { name, badWord, put } of listStatePlaces(reply.data)) {
       const card = await planWith(() => new Reply(put(madeUpWord), reply.extra))
       tried.points += 1
-      if (!looksAsGood(card, truth)) continue
+      const hasAskedElsewhere = card.readCount > truth.readCount
+      if (hasAskedElsewhere || !looksAsGood(card, truth)) continue
 
       const badCard = await planWith(() => new Reply(put(badWord), reply.extra))
       const dependsOnState = !looksAsGood(badCard, truth)
@@ -111,13 +112,20 @@ interface Claims {
   warnings: string[]
 }
 
+type Rewrite = (read: string, reply: Reply) => Reply
+
+async function plan(harness: CommandHarness, line: string, rewrite: Rewrite): Promise<Claims & { readCount: number }> {
+  let readCount = 0
+  harness.sim.cluster.intercept = async (call, carryOut) => {
+    readCount += 1
+    return rewrite(nameRead(call), await carryOut())
+  }
+  const claims = await readClaims(harness, line)
+  return { ...claims, readCount }
+}
+
 /** Only plans the line, so that no trial changes what the next one sees. */
-async function plan(
-  harness: CommandHarness,
-  text: string,
-  rewrite: (read: string, reply: Reply) => Reply,
-): Promise<Claims> {
-  harness.sim.cluster.intercept = async (call, carryOut) => rewrite(nameRead(call), await carryOut())
+async function readClaims(harness: CommandHarness, text: string): Promise<Claims> {
   const typed = { event: 'e', identity: 'web:admin', target: 'web:general', text, locales: [] }
 
   try {

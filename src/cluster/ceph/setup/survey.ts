@@ -1,5 +1,6 @@
 /** Reads the disks, networks and memory of the nodes, and the parts of Ceph that exist already. */
 import { Refused } from '../../../core/errors.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { findAnyNode } from '../../../core/guests/find.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions, NetworkAddress, Proxmox, StorageConfig } from '../../../proxmox/port.ts'
@@ -76,7 +77,7 @@ export async function readSurvey(
       proxmox.cephState(name, options),
       proxmox.addresses(name, options),
       // Older versions of Proxmox show the cards only with Sys.Modify.
-      proxmox.hostCards(name, options).catch(() => []),
+      bestEffort(proxmox.hostCards(name, options), 'the speed is then unknown', []),
       proxmox.hostStatus(name, options),
       readDisks(proxmox, name, options),
     ])

@@ -1,6 +1,7 @@
 /** Keeps new guests off closed nodes: those that are in maintenance, not ready for HA, or drained. */
 
 import { Refused } from '../../../core/errors.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { fill } from '../../../core/language.ts'
 import type { Words } from '../../../core/ports.ts'
 import type { Services } from '../../../core/services.ts'
@@ -34,7 +35,9 @@ export async function readClosedNodes(
 ): Promise<ClosedNodes> {
   const [drains, manager] = await Promise.all([
     services.drains.list(cluster),
-    nodes.length > 1 ? proxmox.managerStatus({ signal }).catch(() => undefined) : undefined,
+    nodes.length > 1
+      ? bestEffort(proxmox.managerStatus({ signal }), 'the list of nodes has their HA state too')
+      : undefined,
   ])
 
   const drainedNodes = drains.map(({ node }) => node)

@@ -1,5 +1,6 @@
 /** What a guest's configuration does not say about its volumes: their owner, sometimes their size, and their snapshots. */
 import { Refused } from '../../../core/errors.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { GuestRef, Volume } from '../../../proxmox/port.ts'
 import { sourceOf, type VolumeDrive } from '../config/drives.ts'
@@ -34,7 +35,7 @@ export async function readOwnership(
   const ownerVmid = ownerInName(drive.volid)
   if (ownerVmid !== undefined) return ownerVmid === guest.vmid ? 'own' : 'foreign'
 
-  const volume = await readVolume(context, guest, drive).catch(() => undefined)
+  const volume = await bestEffort(readVolume(context, guest, drive), 'the owner is then unknown')
   if (!volume) return 'unknown'
   return volume.vmid === guest.vmid ? 'own' : 'foreign'
 }

@@ -1,4 +1,5 @@
 import { listRemainingNodes } from '../../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, GuestConfig, Node, Proxmox } from '../../../proxmox/port.ts'
 import { sidOf } from '../../guests/ha-state.ts'
@@ -60,15 +61,19 @@ export class StartBlockerCache {
     const sids = new Set(managed.map(sidOf))
     for (const sid of this.#entries.keys()) if (!sids.has(sid)) this.#entries.delete(sid)
 
+    const remainingNodes = new Set(listRemainingNodes(nodes))
     const dueGuests = managed
-      .filter((guest) => listRemainingNodes(nodes).includes(guest.node))
+      .filter((guest) => remainingNodes.has(guest.node))
       .filter((guest) => nowMs - this.#readAtMs(guest) >= freshForMs)
       .sort((a, b) => this.#readAtMs(a) - this.#readAtMs(b))
       .slice(0, maxGuestsPerRefresh)
 
     const configs = new Map<Guest, GuestConfig>()
     await requestEach(dueGuests, async (guest) => {
-      const config = await this.#proxmox.guestConfig(guest, { signal }).catch(() => undefined)
+      const config = await bestEffort(
+        this.#proxmox.guestConfig(guest, { signal }),
+        'an unread guest counts as unverified',
+      )
       if (config) configs.set(guest, config)
     })
     if (configs.size === 0) return

@@ -135,7 +135,9 @@ function judgeDevice(device: Device, node: string, facts: StartFacts): BlockerCo
 
 /** A bridge that no node lists may only be hidden from the token. */
 function judgeBridge(bridge: string, node: string, { bridges }: StartFacts): BlockerCode | undefined {
-  const isVisible = [...bridges.values()].some((names) => names.includes(bridge))
+  if (bridges.get(node) === 'unknown') return 'ha-start-unknown'
+
+  const isVisible = [...bridges.values()].some((names) => names !== 'unknown' && names.includes(bridge))
   return isVisible && bridges.get(node)?.includes(bridge) === false ? 'ha-bridge' : undefined
 }
 

@@ -1,5 +1,6 @@
 /** Reads the storages, replicas, device mappings and bridges that decide on which nodes a guest can start. */
 import { isUp } from '../../../core/evidence/node-liveness.ts'
+import { bestEffort, observe } from '../../../core/evidence/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { GuestConfig, Proxmox, ResourceMapping, StorageConfig } from '../../../proxmox/port.ts'
 import type { MappedDevice } from '../../guests/config/devices.ts'
@@ -19,8 +20,8 @@ export interface StartFacts {
   replicas: readonly Replica[] | 'unknown'
   /** The resource mappings that could be read. Proxmox leaves out a mapping that the token may not see, without an error. */
   mappings: readonly (ResourceMapping & { type: MappedDevice['mappingType'] })[]
-  /** The bridges and SDN networks of each node that answered. */
-  bridges: ReadonlyMap<string, readonly string[]>
+  /** The bridges and SDN networks of each node that is up. */
+  bridges: ReadonlyMap<string, readonly string[] | 'unknown'>
 }
 
 /** The timeout is short, because a node that is asked may be the one that has just failed. */
@@ -52,7 +53,11 @@ async function readMappings(
 ): Promise<StartFacts['mappings']> {
   const devices = configs.flatMap((config) => parseConfig(config).devices).filter((device) => device.kind === 'mapped')
   const mappingRequests = [...new Set(devices.map(({ mappingType }) => mappingType))].map(async (type) => {
-    const mappings = await proxmox.resourceMappings(type, { signal }).catch(() => [])
+    const mappings = await bestEffort(
+      proxmox.resourceMappings(type, { signal }),
+      'a missing mapping counts as unknown',
+      [],
+    )
     return mappings.map((mapping) => ({ ...mapping, type }))
   })
   return (await Promise.all(mappingRequests)).flat()
@@ -63,28 +68,32 @@ async function readBridges(
   configs: readonly GuestConfig[],
   signal: AbortSignal,
 ): Promise<StartFacts['bridges']> {
-  const bridges = new Map<string, string[]>()
+  const bridges = new Map<string, string[] | 'unknown'>()
   if (configs.every((config) => parseConfig(config).nics.length === 0)) return bridges
 
   const { members } = await proxmox.clusterStatus({ signal })
   await requestEach(members.filter(isUp), async ({ name }) => {
-    const names = await proxmox.bridges(name, { signal, timeoutMs: nodeTimeoutMs }).catch(() => undefined)
-    if (names) bridges.set(name, names)
+    const names = await observe(proxmox.bridges(name, { signal, timeoutMs: nodeTimeoutMs }))
+    bridges.set(name, names.isKnown ? names.value : 'unknown')
   })
   return bridges
 }
 
 async function readReplicas(proxmox: Proxmox, signal: AbortSignal): Promise<StartFacts['replicas']> {
-  const plans = await proxmox.replicationPlans({ signal }).catch(() => undefined)
-  if (!plans) return 'unknown'
+  const plans = await observe(proxmox.replicationPlans({ signal }))
+  if (!plans.isKnown) return 'unknown'
 
-  const sourceNodes = [...new Set(plans.flatMap(({ source }) => source ?? []))]
+  const sourceNodes = [...new Set(plans.value.flatMap(({ source }) => source ?? []))]
   const stateRequests = sourceNodes.map((node) =>
-    proxmox.replication(node, { signal, timeoutMs: nodeTimeoutMs }).catch(() => []),
+    bestEffort(
+      proxmox.replication(node, { signal, timeoutMs: nodeTimeoutMs }),
+      'the source may be the failed node, and a replica is never called current',
+      [],
+    ),
   )
   const statesById = new Map((await Promise.all(stateRequests)).flat().map((state) => [state.id, state]))
 
-  return plans.flatMap(({ id, guest, target, isDisabled, isBeingRemoved }) => {
+  return plans.value.flatMap(({ id, guest, target, isDisabled, isBeingRemoved }) => {
     const state = statesById.get(id)
     const hasNeverSynced = state?.lastSyncSeconds === 0
     if (isBeingRemoved || hasNeverSynced) return []

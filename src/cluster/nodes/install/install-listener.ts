@@ -1,6 +1,7 @@
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { z } from 'zod'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import type { Release } from './answer-file.ts'
 
 /** What an installer reports about its host. */
@@ -33,7 +34,7 @@ export function installListener({ ask, installed, log }: InstallPorts): Hono {
   app.use('*', bodyLimit({ maxSize: maxBodyBytes, onError: (c) => c.body(null, 413) }))
 
   app.post('/answer/:token', async (c) => {
-    const machine = readMachine(await c.req.json().catch(() => undefined))
+    const machine = readMachine(await bestEffort(c.req.json(), 'a bad body is refused below'))
     if (!machine) return c.body(null, 400)
 
     const result = await ask(c.req.param('token'), machine, clientAddress(c))
@@ -44,7 +45,7 @@ export function installListener({ ask, installed, log }: InstallPorts): Hono {
   })
 
   app.post('/installed/:token', async (c) => {
-    const machine = readMachine(await c.req.json().catch(() => undefined))
+    const machine = readMachine(await bestEffort(c.req.json(), 'a bad body is refused below'))
     if (!machine) return c.body(null, 400)
 
     const wasExpected = await installed(c.req.param('token'), machine, machine.address)
