@@ -165,7 +165,7 @@ test('doctor fails an ambiguous entry, and does not pass one that it cannot judg
   const config = configure({
     hosts: [pve1Of(sims.main)],
     power: { 'main/pve1': device, pve2: device, pve9: device },
-    probes: { 'vm:100': { tcp: '192.0.2.1:80' } },
+    probes: { 'vm:9000': { tcp: '192.0.2.1:80' } },
   })
   const examine = async (read: Proxmox | undefined) => {
     const clusters = [
@@ -176,6 +176,6 @@ test('doctor fails an ambiguous entry, and does not pass one that it cannot judg
     return checks.map(({ what, verdict }) => `${what} ${verdict}`)
   }
 
-  expect(await examine(clients.get('test'))).toEqual(['hosts: pve1 fail', 'power: pve2 fail', 'probes: vm:100 fail'])
-  expect(await examine(undefined)).toEqual(['hosts: pve1 unknown', 'power: pve2 unknown', 'probes: vm:100 unknown'])
+  expect(await examine(clients.get('test'))).toEqual(['hosts: pve1 fail', 'power: pve2 fail', 'probes: vm:9000 fail'])
+  expect(await examine(undefined)).toEqual(['hosts: pve1 unknown', 'power: pve2 unknown', 'probes: vm:9000 unknown'])
 })
