@@ -1,6 +1,11 @@
 import { z } from 'zod'
+import { vmidOfSid } from '../src/cluster/guests/ha-state.ts'
+import { describeUnread } from '../src/cluster/ha/prediction/outlook.ts'
+import { describeOutage, readStorageOutage } from '../src/cluster/storage/outages.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import type { GuestCondition } from '../src/core/evidence/guest-condition.ts'
+import { observe } from '../src/core/evidence/observed.ts'
 import { fill } from '../src/core/language.ts'
 import { commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
@@ -22,7 +27,7 @@ export default defineCommand({
   aliases: { es: ['caídos'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
   args: z.object({}),
   text: {
     en: {
@@ -39,6 +44,14 @@ export default defineCommand({
         nodes: 'Nodes that are off or unreachable',
         failed: 'Stopped, but should be running',
         frozen: 'Frozen by an I/O error',
+        nothing: 'No node or guest is known to have failed.',
+        broken: 'Listed as running, but not working',
+        paused: 'Paused',
+        pausedCount: '{count} guests paused',
+        unfamiliar: 'In a state that Quorum does not know',
+        busy: 'Starting or busy',
+        tasksUnknown: 'failed starts unknown',
+        resume: 'Resume {name}',
         cause: 'Why',
         unknown: 'State unknown: their node does not answer',
         stopped: 'Stopped, with no sign of a failure',
@@ -61,6 +74,14 @@ export default defineCommand({
         nodes: 'Nodos apagados o inalcanzables',
         failed: 'Detenidos, pero deberían estar en ejecución',
         frozen: 'Congelados por un error de E/S',
+        nothing: 'No se conoce ninguna falla de un nodo o guest.',
+        broken: 'Figuran en ejecución, pero no funcionan',
+        paused: 'En pausa',
+        pausedCount: '{count} guests en pausa',
+        unfamiliar: 'En un estado que Quorum no conoce',
+        busy: 'Iniciando u ocupados',
+        tasksUnknown: 'no se sabe si hay inicios fallidos',
+        resume: 'Reanudar {name}',
         cause: 'Por qué',
         unknown: 'Estado desconocido: su nodo no responde',
         stopped: 'Detenidos, sin señales de una falla',
@@ -83,21 +104,30 @@ export default defineCommand({
   examples: [{ say: 'down', answers: true }],
   async plan({ proxmox, cluster, asker, say, services, signal }) {
     const reader = createReader(services.words, services.access, asker)
-    const [{ nodes, guests, isQuorate }, incidents] = await Promise.all([
+    const [{ nodes, guests, isQuorate }, incidents, outage, tasks] = await Promise.all([
       readCluster(proxmox, { isWanted: () => true, timeoutMs, signal }),
       services.incidents.list({ cluster, live: true, most: 50 }),
+      proxmox
+        .resources({ signal })
+        .then((resources) => readStorageOutage(proxmox, resources, asker.language, { signal })),
+      observe(proxmox.clusterTasks({ signal })),
     ])
 
     const offline = nodes.filter(({ answers }) => !answers).map(({ name }) => name)
-    const { running, failed, frozen, unknown, stopped } = groupGuests(guests, incidents)
-    const down = [...frozen, ...failed]
+    const { running, failed, frozen, broken, paused, busy, unfamiliar, unknown, stopped } = groupGuests(
+      guests,
+      incidents,
+    )
+    const down = [...frozen, ...broken, ...failed]
+    const unknownCount = unknown.length + unfamiliar.length
     const downSids = new Set(down.map(({ guest }) => guest))
     const faults = incidents.flatMap(activeFaultsOf).filter(({ fault }) => downSids.has(fault.guest))
 
-    const listGuests = (group: readonly ObservedGuest[]): string => {
-      const lines = group
-        .slice(0, maxGuests)
-        .map((guest) => say('guest', { guest: guestTitle(guest), node: guest.node }))
+    const locate = (guest: ObservedGuest) => say('guest', { guest: guestTitle(guest), node: guest.node })
+    const withWord = (guest: ObservedGuest) =>
+      `${locate(guest)}: ${guest.condition === 'start-failed' ? reader.words.ha.outlook.startFailed : guest.listedStatus}`
+    const listGuests = (group: readonly ObservedGuest[], describe = locate): string => {
+      const lines = group.slice(0, maxGuests).map(describe)
       const restCount = group.length - lines.length
       if (restCount > 0) lines.push(fill(reader.words.incidents.moreGuests, { count: restCount }))
       return lines.join('\n')
@@ -111,7 +141,10 @@ export default defineCommand({
     if (!isQuorate) problems.push(say('quorumLost'))
     if (offline.length > 0) problems.push(say('offlineCount', { ...counts, count: offline.length }))
     if (down.length > 0) problems.push(say('failedCount', { count: down.length }))
-    if (unknown.length > 0) problems.push(say('unknownCount', { count: unknown.length }))
+    if (outage) problems.push(outage.summary)
+    if (unknownCount > 0) problems.push(say('unknownCount', { count: unknownCount }))
+    if (paused.length > 0) problems.push(say('pausedCount', { count: paused.length }))
+    if (!tasks.isKnown) problems.push(say('tasksUnknown'))
     if (problems.length === 0 && incidents.length > 0) problems.push(say('incidentCount', { count: incidents.length }))
     const verdict = problems.join(', ') || say('allUp', counts)
 
@@ -121,42 +154,74 @@ export default defineCommand({
         ...tonedField(say('nodes'), offline.join(', '), 'bad'),
         ...tonedField(say('failed'), listGuests(failed), 'bad'),
         ...tonedField(say('frozen'), listGuests(frozen), 'bad'),
+        ...tonedField(say('broken'), listGuests(broken, withWord), 'bad'),
+        ...optionalField(reader.words.labels.storage, outage && describeOutage(outage)),
         ...optionalField(say('cause'), describeNamedCauses(faults, reader)),
         ...tonedField(say('unknown'), listGuests(unknown), 'unknown'),
+        ...tonedField(say('unfamiliar'), listGuests(unfamiliar, withWord), 'unknown'),
+        ...tonedField(say('paused'), listGuests(paused), 'warning'),
+        ...tonedField(say('busy'), listGuests(busy), 'busy'),
+        ...optionalField(reader.words.say.warning, !tasks.isKnown && describeUnread(tasks.reason, reader.words)),
         ...optionalField(say('stopped'), listGuests(stopped)).map(asDetail),
         ...optionalField(say('incidents'), incidentLines.slice(0, maxIncidents).join('\n')),
       ],
       actions: [
         ...offline.map((name) => commandButton(`why ${name}`, say('why', { name }))),
-        ...down.map(({ guest, name }) => commandButton(`why ${guest.split(':')[1]}`, say('why', { name }))),
+        ...down.map(({ guest, name }) => commandButton(`why ${vmidOfSid(guest)}`, say('why', { name }))),
+        ...paused.map(({ guest, name }) => commandButton(`vm resume ${vmidOfSid(guest)}`, say('resume', { name }))),
       ].slice(0, maxButtons),
     }
 
     if (!isQuorate) return answer({ ...card, state: 'failed', text: say('noQuorum') })
-    if (offline.length > 0 || down.length > 0) return answer({ ...card, state: 'failed' })
-    if (unknown.length > 0 || incidents.length > 0) return answer({ ...card, state: 'warning' })
-    return answer({ ...card, state: 'ok' })
+    if (offline.length > 0 || down.length > 0 || outage?.state === 'failed') return answer({ ...card, state: 'failed' })
+    if (problems.length > 0) return answer({ ...card, state: 'warning' })
+
+    // The text repeats the title, so only programs get it.
+    return answer({ ...card, state: 'ok', text: say('nothing'), abridged: { fields: card.fields } })
   },
 })
 
 const tonedField = (name: string, value: string, tone: Tone): Field[] => (value === '' ? [] : [{ name, value, tone }])
 
-type Groups = Record<'running' | 'failed' | 'frozen' | 'unknown' | 'stopped', ObservedGuest[]>
+const groupByCondition = {
+  works: 'running',
+  stopped: 'stopped',
+  paused: 'paused',
+  frozen: 'frozen',
+  halted: 'broken',
+  'start-failed': 'broken',
+  'storage-unavailable': 'broken',
+  starting: 'busy',
+  busy: 'busy',
+  unfamiliar: 'unfamiliar',
+  unknown: 'unknown',
+} as const satisfies Record<GuestCondition, string>
+
+type Groups = Record<(typeof groupByCondition)[GuestCondition] | 'failed', ObservedGuest[]>
 
 function groupGuests(guests: readonly ObservedGuest[], incidents: readonly Incident[]): Groups {
   const ranBefore = new Map(incidents.flatMap(guestsStillDown).map((affected) => [affected.guest, affected]))
   const withFault = new Set(incidents.flatMap(activeFaultsOf).map(({ fault }) => fault.guest))
-  const groups: Groups = { running: [], failed: [], frozen: [], unknown: [], stopped: [] }
+  const groups: Groups = {
+    running: [],
+    failed: [],
+    frozen: [],
+    broken: [],
+    paused: [],
+    busy: [],
+    unfamiliar: [],
+    unknown: [],
+    stopped: [],
+  }
 
   for (const observed of guests) {
     const before = ranBefore.get(observed.guest)
     const isWantedByHa = observed.haState !== undefined && observed.haState !== 'ignored' && !isStoppedByHa(observed)
+    const group = groupByCondition[observed.condition ?? 'unknown']
 
     // After five minutes Proxmox no longer lists the names of an offline node's guests.
-    if (observed.running === undefined) groups.unknown.push({ ...observed, name: before?.name ?? observed.name })
-    // A node's own list shows a frozen VM as running.
-    else if (observed.running && observed.listedStatus === 'io-error') groups.frozen.push(observed)
-    else if (observed.running) groups.running.push(observed)
+    if (group === 'unknown') groups.unknown.push({ ...observed, name: before?.name ?? observed.name })
+    else if (group !== 'stopped') groups[group].push(observed)
     else if (before || isWantedByHa || withFault.has(observed.guest)) groups.failed.push(observed)
     else groups.stopped.push(observed)
   }

@@ -1,7 +1,9 @@
 import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { isUp } from '../src/core/evidence/node-liveness.ts'
+import { isWorking } from '../src/core/evidence/guest-condition.ts'
+import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
+import { bestEffort } from '../src/core/evidence/observed.ts'
 import type { Values } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
 import type { ProxmoxPort } from '../src/core/ports.ts'
@@ -73,18 +75,14 @@ export default defineCommand({
 
 /** Counts the nodes and guests, if Proxmox answers. A host that is in no cluster gives only its name, as `node`. */
 async function readState(proxmox: ProxmoxPort, signal: AbortSignal): Promise<(Values & { node?: string }) | undefined> {
-  try {
-    const [{ nodes, guests }, status] = await Promise.all([
-      proxmox.resources({ signal }),
-      proxmox.clusterStatus({ signal }),
-    ])
-    if (!status.cluster) return { node: nodes[0]?.name ?? '' }
-    return {
-      online: nodes.filter(isUp).length,
-      nodes: nodes.length,
-      running: guests.filter((guest) => guest.status === 'running').length,
-    }
-  } catch {
-    return undefined
-  }
+  const reading = Promise.all([proxmox.resources({ signal }), proxmox.clusterStatus({ signal })])
+  const read = await bestEffort(reading, 'The greeting then says nothing about the cluster.')
+  if (!read) return undefined
+
+  const [{ nodes, guests }, status] = read
+  if (!status.cluster) return { node: nodes[0]?.name ?? '' }
+
+  const upNodes = listUpNodes(nodes)
+  const working = guests.filter((guest) => upNodes.includes(guest.node) && isWorking(guest))
+  return { online: upNodes.length, nodes: nodes.length, running: working.length }
 }

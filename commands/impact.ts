@@ -1,17 +1,20 @@
 import { z } from 'zod'
-import { disarmedState } from '../src/cluster/guests/ha-state.ts'
-import { readSite } from '../src/cluster/guests/prediction.ts'
-import { readNodeStop } from '../src/cluster/ha/node-stop.ts'
+import { readCephLosses } from '../src/cluster/ceph/loss.ts'
+import { disarmedState, someNode } from '../src/cluster/guests/ha-state.ts'
+import { readSite, type SiteFacts } from '../src/cluster/guests/prediction.ts'
+import { modelCluster } from '../src/cluster/ha/cluster-model.ts'
+import { judgeStop, readNodeStop } from '../src/cluster/ha/node-stop.ts'
+import { anyNodeImpactCard } from '../src/cluster/ha/prediction/any-node-card.ts'
 import { drillKinds } from '../src/cluster/ha/prediction/impact.ts'
-import { nodeImpactCard, storageImpactCard } from '../src/cluster/ha/prediction/impact-card.ts'
+import { type NodeFacts, nodeImpactCard, storageImpactCard } from '../src/cluster/ha/prediction/impact-card.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
-import { hasLeftCluster } from '../src/core/evidence/node-liveness.ts'
+import { hasLeftCluster, listRemainingNodes } from '../src/core/evidence/node-liveness.ts'
 import { reads } from '../src/core/needs.ts'
 import { closestMatches } from '../src/core/parsing/closest-matches.ts'
-import type { StorageConfig } from '../src/proxmox/port.ts'
+import type { Guest, StorageConfig } from '../src/proxmox/port.ts'
 
 /** What would happen if a node or a storage failed: a prediction, which `drill run` tests. */
 export default defineCommand({
@@ -20,7 +23,7 @@ export default defineCommand({
   risk: 'reads',
   needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
   args: z.object({
-    what: arg.node(),
+    what: arg.node().optional(),
     kind: arg.choice(drillKinds).prefault('power'),
     storage: arg.storage().optional(),
   }),
@@ -29,7 +32,7 @@ export default defineCommand({
     en: {
       summary: 'What would happen if this node or storage failed',
       args: {
-        what: 'A node or a storage',
+        what: 'A node or a storage. Default: each node, the worst first',
         kind: 'How the node fails',
         storage: 'The storage that the node loses (kind:storage)',
       },
@@ -48,7 +51,7 @@ export default defineCommand({
     es: {
       summary: 'Qué pasaría si fallara este nodo o almacenamiento',
       args: {
-        what: 'Un nodo o un almacenamiento',
+        what: 'Un nodo o un almacenamiento. Por defecto: cada nodo, el peor primero',
         kind: 'Cómo falla el nodo',
         storage: 'El almacenamiento que pierde el nodo (kind:storage)',
       },
@@ -72,12 +75,24 @@ export default defineCommand({
       ['(can I|is it safe to) shut down {node}', 'kind:shutdown'],
       ['(what if I|can I) reboot {node}', 'kind:reboot'],
       '(can we survive losing|impact of losing|can we lose) {node}',
+      '(will|can|would) (we|the cluster) survive (losing a node|losing any node|losing one node|a node failure|the loss of a node|if a node fails)',
+      'can we (lose|afford to lose) (a|one|any) (node|server)',
+      '(what happens if|what if) (a|one|any) (node|server) (fails|dies)',
+      'can we (tolerate|handle) a node failure',
+      'single point of failure',
     ],
-    es: ['qué pasa si se cae {node}', ['qué pasa si apago {node}', 'kind:shutdown']],
+    es: [
+      'qué pasa si se cae {node}',
+      ['qué pasa si apago {node}', 'kind:shutdown'],
+      '(sobrevivimos|sobreviviremos|sobreviviríamos|podemos sobrevivir|aguantamos) (si se cae|si falla|si perdemos|a la pérdida de|la caída de) un nodo',
+      'podemos perder un (nodo|servidor)',
+      'qué pasa si (se cae|falla|perdemos) un (nodo|servidor)',
+    ],
   },
   examples: [
     { say: 'impact pve1', answers: true },
     { say: 'impact pve1 kind:migrate', answers: true },
+    { say: 'impact', answers: true },
     { say: 'impact Storage', answers: true },
     { say: 'impact pve1 kind:storage storage:Storage', answers: true },
     { say: 'impact pve1 kind:storage', refuses: 'which-storage' },
@@ -85,9 +100,40 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, services, asker, signal }) {
     const reader = { words: services.words[asker.language], language: asker.language }
-    const [{ nodes }, storages] = await Promise.all([proxmox.resources({ signal }), proxmox.storageConfig({ signal })])
+    const [{ nodes, guests }, storages] = await Promise.all([
+      proxmox.resources({ signal }),
+      proxmox.storageConfig({ signal }),
+    ])
 
-    const given = args.what.trim().toLowerCase()
+    const readFacts = async (look: SiteFacts, name: string): Promise<NodeFacts> => {
+      const ip = look.status.members.find((member) => member.name === name)?.ip
+      const ownParts = ip === undefined ? [] : await services.doctor.ownServicesAt([ip])
+      return { look, ownParts, isHaDisarmed: disarmedState(look.ha) !== undefined }
+    }
+
+    const { kind } = args
+    const remainingNodes = listRemainingNodes(nodes)
+    const named = args.what ?? args.storage
+    if (named === undefined && kind !== 'storage' && remainingNodes.length > 0) {
+      const vmids = chooseGuestsToRead(guests)
+      const [look, cephLosses] = await Promise.all([
+        readSite(proxmox, ({ vmid }) => vmids.has(vmid), signal),
+        readCephLosses(
+          proxmox,
+          remainingNodes.map((node) => ({ node })),
+          { signal },
+        ),
+      ])
+      const model = modelCluster(look)
+      const losses = remainingNodes.map(async (node, index) => ({
+        stop: judgeStop(model, cephLosses[index]!, { node, kind }),
+        facts: await readFacts(look, node),
+      }))
+      return answer(anyNodeImpactCard(await Promise.all(losses), reader))
+    }
+
+    const what = named ?? someNode({ nodes })
+    const given = what.trim().toLowerCase()
     const node = nodes.find(({ name }) => name.toLowerCase() === given)
     const storage = storages.find((row) => row.storage.toLowerCase() === given)?.storage
     if (storage !== undefined && !node) {
@@ -97,9 +143,9 @@ export default defineCommand({
 
     if (!node) {
       const names = [...nodes.map(({ name }) => name), ...storages.map((row) => row.storage)]
-      const similar = closestMatches(args.what, names)
+      const similar = closestMatches(what, names)
       const listed = similar.length > 0 ? similar : names
-      const values = { cluster, given: args.what, names: listed.join(', '), first: listed[0] ?? '' }
+      const values = { cluster, given: what, names: listed.join(', '), first: listed[0] ?? '' }
       throw new Refused('no-such-subject', values)
     }
 
@@ -112,12 +158,19 @@ export default defineCommand({
     }
 
     const { site: look, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)
-    const ip = look.status.members.find((member) => member.name === name)?.ip
-    const ownParts = ip === undefined ? [] : await services.doctor.ownServicesAt([ip])
-    const facts = { look, ownParts, isHaDisarmed: disarmedState(look.ha) !== undefined }
-    return answer(nodeImpactCard(stop, facts, reader))
+    return answer(nodeImpactCard(stop, await readFacts(look, name), reader))
   },
 })
+
+/** Each configuration takes a request. The prediction for a guest under HA whose configuration was not read is "unknown". */
+const maxConfigReads = 300
+
+/** Guests under HA come first: any other stays down with its node, whatever its configuration says. */
+function chooseGuestsToRead(guests: readonly Guest[]): Set<number> {
+  const managed = guests.filter(({ haState }) => haState !== undefined)
+  const others = guests.filter(({ haState, status }) => haState === undefined && status !== 'stopped')
+  return new Set([...managed, ...others].slice(0, maxConfigReads).map(({ vmid }) => vmid))
+}
 
 /** @throws Refused `which-storage`, and as `findStorage` */
 function chooseLostStorage(

@@ -1,8 +1,10 @@
 import { z } from 'zod'
-import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
-import { computeQuorum, parseQdevice, type Quorum } from '../src/cluster/ha/quorum.ts'
+import { describeQuorum, describeUnread } from '../src/cluster/ha/prediction/outlook.ts'
+import { computeQuorum, type Quorum } from '../src/cluster/ha/quorum.ts'
+import { readVotersOf } from '../src/cluster/ha/voters.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import { isUp } from '../src/core/evidence/node-liveness.ts'
 import type { Field, State } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
 import { type Cell, tableOf } from '../src/core/table.ts'
@@ -56,7 +58,6 @@ export default defineCommand({
       '(do we have|we lost|is the cluster) quorum',
       'pvecm (|status)',
       'how many nodes can (we lose|fail)',
-      'can we survive a node (failure|down)',
       '(qdevice|split brain)',
     ],
     es: ['tenemos quórum', 'cuántos nodos podemos perder'],
@@ -66,21 +67,20 @@ export default defineCommand({
     const words = services.words[asker.language]
     const { labels, nodeStates } = words
 
-    const [{ cluster, members }, votes, device] = await Promise.all([
-      proxmox.clusterStatus({ signal }),
-      proxmox.votes({ signal }).catch(() => []),
-      proxmox.qdevice({ signal }).catch(() => ({})),
-    ])
+    const status = await proxmox.clusterStatus({ signal })
+    const { cluster, members } = status
     if (!cluster) {
       return answer({ title: say('lone', { node: members[0]?.name ?? proxmox.cluster }), text: say('loneText') })
     }
 
-    const qdevice = parseQdevice(device, members.length)
-    const quorum = computeQuorum({ quorate: cluster.quorate, members, votes, qdevice })
+    const voters = await readVotersOf(status, proxmox, { signal })
+    const { votes, qdevice, unread } = voters
+    const quorum = computeQuorum(voters)
     const areVotesKnown = votes.length > 0
 
     const advice: string[] = []
-    if (!qdevice && members.length === 2) advice.push(say('two'))
+    if (unread) advice.push(describeUnread(unread, words))
+    else if (!qdevice && members.length === 2) advice.push(say('two'))
     else if (!qdevice && quorum.expected % 2 === 0) advice.push(say('even'))
     if (!areVotesKnown) advice.push(say('votesUnread'))
 
@@ -94,7 +94,7 @@ export default defineCommand({
       .toSorted((a, b) => a.name.localeCompare(b.name))
       .map(({ name, online, ip }): (string | Cell)[] => [
         name,
-        online ? { text: nodeStates.online, tone: 'good' } : { text: nodeStates.offline, tone: 'bad' },
+        isUp({ online }) ? { text: nodeStates.online, tone: 'good' } : { text: nodeStates.offline, tone: 'bad' },
         String(countVotes(name)),
         ip ?? '',
       ])

@@ -1,17 +1,19 @@
 import { z } from 'zod'
 import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
 import { isCephType, readCeph } from '../src/cluster/ceph/read.ts'
+import { readVotersOf } from '../src/cluster/ha/voters.ts'
 import { nodeRow } from '../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
+import { observe } from '../src/core/evidence/observed.ts'
 import { readResources } from '../src/core/guests/find.ts'
 import { fill } from '../src/core/language.ts'
+import type { State } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
 import { tableOf } from '../src/core/table.ts'
 import { readHealthLine } from '../src/features/health/cards.ts'
 import {
   countGuests,
-  frozenLines,
   haLine,
   incidentsLine,
   jobsLine,
@@ -19,14 +21,15 @@ import {
   listProblems,
   maxTasks,
   owedStartLines,
-  problemStates,
   quorumLine,
   storageLine,
   type Texts,
   tasksLine,
   toField,
+  troubleLines,
 } from '../src/features/health/status-lines.ts'
 import { createReader } from '../src/features/incidents/cards/incident-lines.ts'
+import { isShuttingDown } from '../src/features/power/planned-outage.ts'
 
 const maxProblemsInTitle = 2
 const maxIncidents = 50
@@ -55,6 +58,16 @@ export default defineCommand({
         unknownGuests: 'state of {count} guests unknown',
         frozenGuests: '{count} VMs frozen by an I/O error',
         frozen: 'Frozen (I/O error)',
+        brokenGuests: '{count} guests not working',
+        broken: 'Not working',
+        unfamiliarGuests: '{count} guests in an unfamiliar state',
+        unfamiliar: 'Unfamiliar state',
+        pausedGuests: '{count} guests paused',
+        paused: 'Paused',
+        stoppedGuests: '{count} HA guests not running',
+        stopped: 'Stopped, but should be running',
+        tasksUnknown: 'tasks unknown',
+        shuttingDown: 'Cluster {cluster} is shutting down',
         haUnknown: 'state of HA unknown',
         haErrors: '{count} guests in HA state "error"',
         haManager: 'the HA manager does not respond',
@@ -104,6 +117,16 @@ export default defineCommand({
         unknownGuests: '{count} guests en estado desconocido',
         frozenGuests: 'error de E/S en {count} VM',
         frozen: 'Congeladas (error de E/S)',
+        brokenGuests: '{count} guests sin funcionar',
+        broken: 'Sin funcionar',
+        unfamiliarGuests: '{count} guests en un estado no reconocido',
+        unfamiliar: 'Estado no reconocido',
+        pausedGuests: '{count} guests en pausa',
+        paused: 'En pausa',
+        stoppedGuests: '{count} guests de HA sin ejecutar',
+        stopped: 'Detenidos, pero deberían estar en ejecución',
+        tasksUnknown: 'tareas desconocidas',
+        shuttingDown: 'El clúster {cluster} se está apagando',
         haUnknown: 'estado de HA desconocido',
         haErrors: '{count} guests en el estado de HA «error»',
         haManager: 'el gestor de HA no responde',
@@ -151,18 +174,19 @@ export default defineCommand({
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
     const { labels } = words
-    const texts: Texts = { say: say as Texts['say'], words }
+    const texts: Texts = { say: say as Texts['say'], words, language: asker.language }
 
-    const unknown = () => undefined
-    const [{ nodes, guests, storages }, status, votes, device, ha, tasks, jobs, incidents, drains] = await Promise.all([
+    const readVotes = async () => {
+      const status = await proxmox.clusterStatus({ signal })
+      return status.cluster ? readVotersOf(status, proxmox, { signal }) : ('lone' as const)
+    }
+    const [{ nodes, guests, storages, hidden = [] }, voters, ha, tasks, jobs, incidents, drains] = await Promise.all([
       readResources(proxmox, signal),
-      proxmox.clusterStatus({ signal }).catch(unknown),
-      proxmox.votes({ signal }).catch(() => []),
-      proxmox.qdevice({ signal }).catch(() => ({})),
-      proxmox.haStatus({ signal }).catch(unknown),
-      proxmox.clusterTasks({ signal }).catch(unknown),
-      services.jobs.list({ cluster, live: true, most: maxTasks }).catch(unknown),
-      services.incidents.list({ cluster, live: true, most: maxIncidents }).catch(unknown),
+      observe(readVotes()),
+      observe(proxmox.haStatus({ signal })),
+      observe(proxmox.clusterTasks({ signal })),
+      observe(services.jobs.list({ cluster, live: true, most: maxTasks })),
+      observe(services.incidents.list({ cluster, live: true, most: maxIncidents })),
       services.drains.list(cluster),
     ])
     const shutdown = await services.power.readShutdown(cluster)
@@ -173,16 +197,22 @@ export default defineCommand({
     const reachableStorages = storages.filter(({ node }) => !downNodes.has(node))
     const counts = countGuests(guests, downNodes)
 
-    const quorum = quorumLine(status, votes, device, texts)
+    const quorum = quorumLine(voters, texts)
     const haSummary = haLine(ha, nodes, quorum, texts)
     // Without quorum, a node answers with the last state of HA that it has seen.
     if (quorum.state === 'failed') haSummary.tone = 'unknown'
 
+    const isHidden = (kind: string) => hidden.some(({ list }) => list === kind)
+    let storage = storageLine(reachableStorages, texts)
+    if (storage.state === 'ok' && isHidden('storages'))
+      storage = { ...storage, value: words.say.unknown, state: 'info' }
+
+    const liveJobs = jobs.isKnown ? jobs.value : []
     const otherLines: Line[] = [
-      ...owedStartLines(shutdown, jobs, asker, texts),
-      ...frozenLines(guests, downNodes, texts),
+      ...owedStartLines(shutdown, liveJobs, asker, texts),
+      ...troubleLines(guests, downNodes, texts),
       haSummary,
-      storageLine(reachableStorages, texts),
+      storage,
       ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
       tasksLine(tasks, guests, texts),
       jobsLine(jobs, texts),
@@ -191,22 +221,24 @@ export default defineCommand({
     ]
     const lines = [quorum, ...otherLines]
 
-    const worstState = problemStates.find((state) => lines.some((line) => line.state === state))
-    const state = worstState ?? (downNodes.size > 0 ? 'warning' : 'ok')
-
     const problems = listProblems({ nodes, quorum, otherLines, unknownGuestCount: counts.unknownCount }, texts)
-    const title =
-      problems.length === 0
-        ? say('healthy', { cluster, nodes: nodes.length, running: counts.running })
-        : say('title', { cluster, problems: problems.slice(0, maxProblemsInTitle).join(', ') })
+    let state: State = lines.some((line) => line.state === 'failed') ? 'failed' : 'warning'
+    let title = say('title', { cluster, problems: problems.slice(0, maxProblemsInTitle).join(', ') })
+    if (isShuttingDown(shutdown, liveJobs)) {
+      title = say('shuttingDown', { cluster })
+    } else if (problems.length === 0) {
+      state = 'ok'
+      title = say('healthy', { cluster, nodes: nodes.length, running: counts.running })
+    }
 
+    const guestCounts = say(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts)
     const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
     return answer({
       title,
       state,
       fields: [
         ...lines.map(toField),
-        { name: labels.guests, value: say(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts) },
+        { name: labels.guests, value: isHidden('guests') && counts.count === 0 ? words.say.unknown : guestCounts },
         ...drained.map(({ node }) => ({ name: say('drained'), value: fill(words.hosts.drained, { node }) })),
       ],
       table: tableOf(

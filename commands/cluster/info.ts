@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import { parseQdevice } from '../../src/cluster/ha/quorum.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { isUp } from '../../src/core/evidence/node-liveness.ts'
+import { describeReason, observe } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 
 /** Shows the corosync configuration, and what a host needs to join. The join password is never shown. */
@@ -57,7 +59,7 @@ export default defineCommand({
     const [{ cluster, members }, join, device] = await Promise.all([
       proxmox.clusterStatus({ signal }),
       proxmox.joinInfo(undefined, { signal }),
-      proxmox.qdevice({ signal }).catch(() => ({})),
+      observe(proxmox.qdevice({ signal })),
     ])
 
     const unjoinedHosts = services.hosts.filter(({ name }) => !join?.members.some((member) => member.name === name))
@@ -71,12 +73,15 @@ export default defineCommand({
 
     const rows = join.members.map(({ name, nodeid, votes, links, linkNumbers }) => {
       const status = members.find((candidate) => candidate.name === name)
-      const knownState = status?.online ? nodeStates.online : nodeStates.offline
+      const knownState = status && isUp(status) ? nodeStates.online : nodeStates.offline
       const namedLinks = links.map((address, index) => `link${linkNumbers[index]}: ${address}`)
       return [name, String(nodeid), status ? knownState : nodeStates.unknown, String(votes), namedLinks.join(', ')]
     })
 
-    const qdevice = parseQdevice(device, members.length)
+    if (!device.isKnown)
+      rows.push(['QDevice', '', nodeStates.unknown, '', describeReason(device.reason, asker.language)])
+
+    const qdevice = device.isKnown ? parseQdevice(device.value, members.length) : undefined
     if (qdevice) {
       const state = qdevice.isConnected ? nodeStates.online : nodeStates.offline
       rows.push(['QDevice', '', state, String(qdevice.votes), ''])

@@ -1,38 +1,52 @@
 import { z } from 'zod'
-import { describeStatus, haTone } from '../../src/cluster/guests/describe-guest.ts'
-import { disarmedState, type HaSite, readHa, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
+import { disarmedState, type HaSite, judgeSite, readHa, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
+import { withLiveStatus } from '../../src/cluster/guests/troubles.ts'
 import { findNodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
-import { secondsSinceManagerUpdate, silentAfterSeconds } from '../../src/cluster/ha/why/why-facts.ts'
+import { type HaFault, listGuestsWithGap, listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
+import { describeOutage, readStorageOutage } from '../../src/cluster/storage/outages.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { isWorking } from '../../src/core/evidence/guest-condition.ts'
+import { type HaVerdict, secondsSinceManagerUpdate, silentAfterSeconds } from '../../src/core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
+import { observe } from '../../src/core/evidence/observed.ts'
 import { readFromNodes } from '../../src/core/guests/find.ts'
-import { fill, type Values } from '../../src/core/language.ts'
+import { fill, type Language, type Values } from '../../src/core/language.ts'
 import type { Field, State, Table, Tone } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort, Words } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
-import type { HaEntry } from '../../src/proxmox/port.ts'
+import type { Guest, HaEntry } from '../../src/proxmox/port.ts'
 
-/** HA states of guests that somebody should look at. */
-const troubledStates = ['error', 'fence', 'recovery', 'freeze', 'not found', 'clearing error flag']
+/** The tones of guests that nobody has to look at. */
+const calmTones: readonly (Tone | undefined)[] = ['good', 'off', 'busy']
 
 /** HA states that say what a node is doing, which is unknown while it is offline. */
 const nodeReportedStates = ['started', 'starting', 'stopping', 'request_stop', 'migrate', 'relocate']
 
-const managerTones = { works: 'good', idle: 'off', managerOffline: 'warning', silent: 'bad' } as const
+const managerTones = {
+  active: 'good',
+  idle: 'off',
+  missing: 'warning',
+  offline: 'warning',
+  silent: 'bad',
+  unknown: 'unknown',
+} as const
 
 interface HaStatus {
   site: HaSite
   /** The entries of the HA status that stand for guests. */
   haGuests: HaEntry[]
   offlineNodes: string[]
-  /** The power state of each guest that HA lists as started, as its own node reports it. */
-  liveStates: Awaited<ReturnType<typeof readFromNodes>>
+  /** By VMID: each guest that HA lists as started, with the power state that its own node reports. */
+  liveGuests: Map<number, Guest>
   quorum: HaEntry | undefined
   master: HaEntry | undefined
-  managerState: keyof typeof managerTones
+  ha: HaVerdict
+  /** What is wrong beyond the states in the table. */
+  faults: HaFault[]
 }
 
 interface Texts {
@@ -67,10 +81,12 @@ export default defineCommand({
         lost: 'NO QUORUM on {node}, which answered: what it shows is outdated',
         manager: 'HA manager',
         noManager: 'none yet; it starts within a minute after the first guest is added',
-        managerOffline: 'was on {node}, which is offline',
+        offline: 'was on {node}, which is offline',
+        unknown: 'on {node}, state unknown',
+        lrmDead: 'its HA service does not work',
         unreachable: 'unknown: {node} does not answer',
         differs: '{status}; HA still lists it as started',
-        works: 'active on {node}',
+        active: 'active on {node}',
         idle: 'idle on {node}',
         silent: 'on {node}, NO RESPONSE for {seconds} s; another node takes over after 2 minutes',
         fencing: 'Fencing',
@@ -97,10 +113,12 @@ export default defineCommand({
         lost: 'SIN QUÓRUM en {node}, que respondió: lo que muestra está desactualizado',
         manager: 'Gestor de HA',
         noManager: 'todavía ninguno; empieza en menos de un minuto desde que se agrega el primer guest',
-        managerOffline: 'estaba en {node}, que está fuera de línea',
+        offline: 'estaba en {node}, que está fuera de línea',
+        unknown: 'en {node}, estado desconocido',
+        lrmDead: 'su servicio de HA no funciona',
         unreachable: 'desconocido: {node} no responde',
         differs: '{status}; en HA todavía figura como started',
-        works: 'activo en {node}',
+        active: 'activo en {node}',
         idle: 'inactivo en {node}',
         silent: 'en {node}, SIN RESPUESTA desde hace {seconds} s; a los 2 minutos otro nodo toma su lugar',
         fencing: 'Fencing',
@@ -119,21 +137,22 @@ export default defineCommand({
   examples: [{ say: 'ha status', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const site = await readHa(proxmox, signal)
-    const options = await proxmox.clusterOptions({ signal }).catch(() => undefined)
+    const options = await observe(proxmox.clusterOptions({ signal }))
     const guests = await withKnownNames(site.guests, services, cluster)
-    const status = await readStatus(proxmox, { ...site, guests: [...guests] })
+    const status = await readStatus(proxmox, { ...site, guests: [...guests] }, asker.language, signal)
 
     const words = services.words[asker.language]
     const texts: Texts = { words, say }
-    const shutdownPolicy = options ? (options.shutdownPolicy ?? 'conditional') : words.say.unknown
+    const shutdownPolicy = options.isKnown ? (options.value.shutdownPolicy ?? 'conditional') : words.say.unknown
     const card: Answer = {
       title: say('title', { cluster, verdict: summarize(status, texts) }),
-      state: rateStatus(status),
+      state: rateStatus(status, texts),
       fields: [
         describeQuorum(status, texts),
         describeManager(status, texts),
         describeFencing(status, texts),
-        { name: words.ha.labels.nodes, value: site.nodes.map((node) => describeNode(site, node, words)).join('\n') },
+        { name: words.ha.labels.nodes, value: site.nodes.map((node) => describeNode(status, node, texts)).join('\n') },
+        ...status.faults.map(({ text }): Field => ({ name: words.say.warning, value: text, tone: 'warning' })),
         asDetail({ name: words.ha.labels.policy, value: shutdownPolicy }),
       ],
     }
@@ -147,65 +166,78 @@ export default defineCommand({
   },
 })
 
-async function readStatus(proxmox: ProxmoxPort, site: HaSite): Promise<HaStatus> {
+async function readStatus(
+  proxmox: ProxmoxPort,
+  site: HaSite,
+  language: Language,
+  signal: AbortSignal,
+): Promise<HaStatus> {
   const haGuests = site.entries.filter(({ type }) => type === 'service')
   const offlineNodes = listAbsentNodes(site.nodes)
 
   // HA lists a guest as started for minutes after its node has failed, so the nodes themselves are asked.
-  const startedVmids = listStartedVmids(haGuests)
-  const guestsToAsk = site.guests.filter(
-    ({ vmid, node }) => startedVmids.includes(vmid) && !offlineNodes.includes(node),
+  const startedVmids = new Set(
+    haGuests.filter(({ state }) => state === 'started').map(({ sid = '' }) => vmidOfSid(sid)),
   )
-  const liveStates = await readFromNodes(proxmox, guestsToAsk)
+  const guests = site.guests.filter(({ vmid, node }) => startedVmids.has(vmid) && !offlineNodes.includes(node))
+  const [liveStates, outage] = await Promise.all([
+    readFromNodes(proxmox, guests),
+    readStorageOutage(proxmox, { ...site, guests }, language, { signal }),
+  ])
+  const liveGuests = new Map(guests.map((guest) => [guest.vmid, withLiveStatus(guest, liveStates.get(guest.vmid))]))
+
+  const ha = judgeSite(site)
+  const faults = listHaFaults(ha, language)
+  if (outage) faults.push({ summary: outage.summary, text: describeOutage(outage) })
 
   const quorum = site.entries.find(({ type }) => type === 'quorum')
   const master = site.entries.find(({ type }) => type === 'master')
-  const managerState = rateManager(site, { isOffline: offlineNodes.includes(master?.node ?? '') })
-  return { site, haGuests, offlineNodes, liveStates, quorum, master, managerState }
+  return { site, haGuests, offlineNodes, liveGuests, quorum, master, ha, faults }
 }
 
-function listStartedVmids(haGuests: readonly HaEntry[]): number[] {
-  return haGuests.filter(({ state }) => state === 'started').map(({ sid = '' }) => vmidOfSid(sid))
+/** A manager whose node has just failed is only called silent once Proxmox does so. */
+function rateManager({ ha, site }: HaStatus): keyof typeof managerTones {
+  const isOverdue = secondsSinceManagerUpdate(site.entries) > silentAfterSeconds
+  return ha.manager.verdict === 'offline' && isOverdue ? 'silent' : ha.manager.verdict
 }
 
-function rateManager({ entries, managed }: HaSite, { isOffline }: { isOffline: boolean }): HaStatus['managerState'] {
-  const hasRecentUpdate = secondsSinceManagerUpdate(entries) <= silentAfterSeconds
-  if (hasRecentUpdate) return isOffline ? 'managerOffline' : 'works'
-  return managed.length > 0 ? 'silent' : 'idle'
-}
-
-function rateStatus({ site, haGuests, offlineNodes, liveStates, quorum, managerState }: HaStatus): State {
-  const hasGuestInError = haGuests.some(({ state }) => state === 'error')
-  if (!quorum?.quorate || managerState === 'silent' || hasGuestInError) return 'failed'
+function rateStatus(status: HaStatus, texts: Texts): State {
+  const { site, haGuests, offlineNodes, quorum, ha, faults } = status
+  const hasGuestInError = listGuestsWithGap(ha, 'error').length > 0
+  if (!quorum?.quorate || rateManager(status) === 'silent' || hasGuestInError) return 'failed'
 
   const managerNodeStates = Object.values(site.manager?.nodes ?? {})
   const hasNodeTrouble = offlineNodes.length > 0 || managerNodeStates.some((state) => state !== 'online')
-  const hasGuestTrouble =
-    listStartedVmids(haGuests).some((vmid) => liveStates.get(vmid)?.status !== 'running') ||
-    haGuests.some(({ state = '' }) => troubledStates.includes(state))
-  if (hasNodeTrouble || hasGuestTrouble || disarmedState(site) !== undefined) return 'warning'
+  const hasGuestTrouble = haGuests.some((entry) => !calmTones.includes(describeGuestState(status, entry, texts).tone))
+  if (hasNodeTrouble || hasGuestTrouble || faults.length > 0 || disarmedState(site) !== undefined) return 'warning'
 
   return site.managed.length === 0 ? 'info' : 'ok'
 }
 
 /** Lists what is wrong, then how many guests are running. */
 function summarize(status: HaStatus, texts: Texts): string {
-  const { site, haGuests, offlineNodes, quorum, managerState } = status
+  const { site, haGuests, offlineNodes, quorum, ha, faults } = status
   const { say } = texts
   const parts: string[] = []
 
   if (!quorum?.quorate) parts.push(say('noQuorum'))
   if (offlineNodes.length > 0) parts.push(say('nodesOffline', { nodes: offlineNodes.join(', ') }))
-  else if (managerState === 'silent') parts.push(say('managerSilent'))
+  else if (ha.manager.verdict === 'silent') parts.push(say('managerSilent'))
   if (disarmedState(site) !== undefined) parts.push(say('disarmed'))
 
-  const errorCount = haGuests.filter(({ state }) => state === 'error').length
+  const errorCount = listGuestsWithGap(ha, 'error').length
   if (errorCount > 0) parts.push(say('inError', { count: errorCount }))
+  if (faults[0]) parts.push(faults[0].summary)
 
   const countGuests = (tone: Tone) =>
     haGuests.filter((entry) => describeGuestState(status, entry, texts).tone === tone).length
+  // HA has no state yet for a guest that it has not picked up.
+  const queuedSids = new Set(haGuests.filter(({ state }) => state === 'queued').map(({ sid }) => sid))
+  const workingQueued = site.guests.filter(
+    (guest) => queuedSids.has(sidOf(guest)) && isWorking(guest) && !offlineNodes.includes(guest.node),
+  )
   const counts = {
-    running: countGuests('good'),
+    running: countGuests('good') + workingQueued.length,
     unknownCount: countGuests('unknown'),
     count: Math.max(haGuests.length, site.managed.length),
   }
@@ -221,8 +253,11 @@ function describeQuorum({ quorum }: HaStatus, { words, say }: Texts): Field {
   return { name: say('quorum'), value: say('lost', { node }), tone: 'bad' }
 }
 
-function describeManager({ site, master, managerState }: HaStatus, { say }: Texts): Field {
-  if (!master) return { name: say('manager'), value: say('noManager'), tone: 'off' }
+function describeManager(status: HaStatus, { say }: Texts): Field {
+  const { site, master } = status
+  const managerState = rateManager(status)
+  if (!master || managerState === 'missing')
+    return { name: say('manager'), value: say('noManager'), tone: managerTones[managerState] }
 
   const value = say(managerState, { node: master.node, seconds: secondsSinceManagerUpdate(site.entries) })
   return { name: say('manager'), value, tone: managerTones[managerState] }
@@ -240,13 +275,21 @@ function describeFencing({ site, haGuests, master }: HaStatus, { words, say }: T
   return { name: say('fencing'), value: fill(text, { mode: fencing?.resourceMode }) }
 }
 
-function describeNode({ manager }: HaSite, { name, status }: HaSite['nodes'][number], words: Words): string {
+function describeNode(
+  { site: { manager }, ha }: HaStatus,
+  { name, status }: HaSite['nodes'][number],
+  { words, say }: Texts,
+): string {
   const haState = manager?.nodes[name]
   if (hasLeftCluster({ status }) && haState !== 'fence') return `${name}: ${words.nodeStates.offline}`
 
   const state = haState === undefined ? words.nodeStates[status] : translateState(words.ha.nodes, haState)
 
   // The LRM (local resource manager) is the HA service on each node.
+  const verdict = ha.lrms.get(name)?.verdict
+  if (verdict === 'dead') return `${name}: ${state} (${say('lrmDead')})`
+  if (verdict === 'unknown') return `${name}: ${state} (${words.say.unknown})`
+
   const lrm = manager?.lrms[name]
   const lrmState = lrm?.mode !== undefined && lrm.mode !== 'active' ? `${lrm.mode} mode` : lrm?.state
   return lrmState === undefined ? `${name}: ${state}` : `${name}: ${state} (${lrmState})`
@@ -273,7 +316,7 @@ function tabulateGuests(status: HaStatus, texts: Texts): Table {
   return tableOf(columns, rows, [guestColumn, labels.status])
 }
 
-function describeGuestState({ offlineNodes, liveStates }: HaStatus, entry: HaEntry, { words, say }: Texts): Cell {
+function describeGuestState({ offlineNodes, liveGuests }: HaStatus, entry: HaEntry, { words, say }: Texts): Cell {
   const { sid = '', node, state = '' } = entry
   const vmid = vmidOfSid(sid)
 
@@ -281,10 +324,12 @@ function describeGuestState({ offlineNodes, liveStates }: HaStatus, entry: HaEnt
   if (offlineNodes.includes(node) && nodeReportedStates.includes(state)) return unreachable
 
   if (state === 'started') {
-    const liveStatus = liveStates.get(vmid)?.status
-    if (liveStatus === undefined) return unreachable
-    if (liveStatus !== 'running')
-      return { text: say('differs', { status: describeStatus(liveStatus, words) }), tone: 'warning' }
+    const guest = liveGuests.get(vmid)
+    if (!guest || guest.status === 'unknown') return unreachable
+
+    const { text, tone } = guestStateCell(guest, words)
+    if (tone === 'busy') return { text, tone }
+    if (!isWorking(guest)) return { text: say('differs', { status: text }), tone: 'warning' }
   }
 
   return { text: fill(translateState(words.ha.states, state), { guest: vmid }), tone: haTone(state) }

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { hasStatistics, nodeRow } from '../../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -48,7 +49,7 @@ export default defineCommand({
     const onlineCount = nodes.filter(isUp).length
     const rows = nodes.map((node) => {
       const nodeGuests = guests.filter((guest) => guest.node === node.name && !guest.template)
-      const runningCount = nodeGuests.filter(({ status }) => status === 'running').length
+      const runningCount = nodeGuests.filter(isWorking).length
       const guestCount = hasStatistics(node) ? `${runningCount} / ${nodeGuests.length}` : String(nodeGuests.length)
       return [...nodeRow(node, drains, words), guestCount]
     })

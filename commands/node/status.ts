@@ -1,14 +1,19 @@
 import { z } from 'zod'
 import { guestStateCell } from '../../src/cluster/guests/describe-guest.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
-import { describeQuorum } from '../../src/cluster/ha/prediction/outlook.ts'
+import { isTroubled, withLiveStatus } from '../../src/cluster/guests/troubles.ts'
+import { listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
+import { describeQuorum, describeUnread } from '../../src/cluster/ha/prediction/outlook.ts'
 import { computeQuorum } from '../../src/cluster/ha/quorum.ts'
 import { readVoters } from '../../src/cluster/ha/voters.ts'
 import { describeNodeState, hasStatistics } from '../../src/cluster/nodes/describe-node.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
 import { asDetail, cellToField, percentOf, usageCell } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { hasLeftCluster } from '../../src/core/evidence/node-liveness.ts'
+import { isWorking } from '../../src/core/evidence/guest-condition.ts'
+import { type HaVerdict, judgeHa } from '../../src/core/evidence/ha-protection.ts'
+import { hasLeftCluster, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
+import { type Observed, observe, unobserved } from '../../src/core/evidence/observed.ts'
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/guests/find.ts'
 import { fill, type Values } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
@@ -16,12 +21,11 @@ import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
-import type { Guest, Node, StorageOnNode } from '../../src/proxmox/port.ts'
+import type { Guest, HaEntry, Node, StorageOnNode } from '../../src/proxmox/port.ts'
 import list from './list.ts'
 
 const answerTimeoutMs = 3000
 
-type LiveStates = Awaited<ReturnType<typeof readFromNodes>>
 type Say = (key: 'silent' | 'wake' | 'recover', values?: Values) => string
 
 /** One node on a card. The node itself is asked, since the cluster's list shows a failed node's last report for a minute. */
@@ -44,6 +48,7 @@ export default defineCommand({
         quorum: 'Quorum',
         version: 'Version',
         maintenance: 'It is in the maintenance mode of HA.',
+        unprotected: 'HA cannot look after {count} guests on it now. See: ha status',
         wake: 'Power on {node}',
         recover: 'If it stays down',
       },
@@ -59,6 +64,7 @@ export default defineCommand({
         quorum: 'Quórum',
         version: 'Versión',
         maintenance: 'Está en el modo de mantenimiento de HA.',
+        unprotected: 'Ahora HA no puede atender a {count} guests de este nodo. Mira: ha status',
         wake: 'Encender {node}',
         recover: 'Si no vuelve',
       },
@@ -85,23 +91,24 @@ export default defineCommand({
     }
 
     const words = services.words[asker.language]
-    const [resources, voters, manager, drains] = await Promise.all([
+    const [resources, voters, haEntries, drains] = await Promise.all([
       readResources(proxmox, signal),
       readVoters(proxmox, { signal }),
-      proxmox.managerStatus({ signal }).catch(() => undefined),
+      observe(proxmox.haStatus({ signal })),
       services.drains.list(cluster),
     ])
 
     const listedNode = findAnyNode(resources.nodes, args.node, cluster)
     const node = listedNode.name
     const isOffline = hasLeftCluster(listedNode)
-    const host = isOffline
-      ? undefined
-      : await proxmox.hostStatus(node, { signal, timeoutMs: answerTimeoutMs }).catch(() => undefined)
+    const reading = isOffline
+      ? unobserved('offline')
+      : await observe(proxmox.hostStatus(node, { signal, timeoutMs: answerTimeoutMs }))
 
     const listedGuests = resources.guests.filter((guest) => guest.node === node && !guest.template)
-    const guests = await withKnownNames(listedGuests, services, cluster)
-    const liveStates = await readFromNodes(proxmox, host ? guests : [])
+    const namedGuests = await withKnownNames(listedGuests, services, cluster)
+    const liveStates = await readFromNodes(proxmox, reading.isKnown ? namedGuests : [])
+    const guests = namedGuests.map((guest) => withLiveStatus(guest, liveStates.get(guest.vmid)))
 
     const writeTitle = (status: Node['status']): string =>
       say('title', { node, state: describeNodeState({ ...listedNode, status }, drains, words) })
@@ -111,29 +118,46 @@ export default defineCommand({
       ? [{ name: say('quorum'), value: describeQuorum(computeQuorum(voters), words) }]
       : []
 
-    if (!host) {
+    if (!reading.isKnown) {
+      const { reason } = reading
+      const hasAnswered = reason.kind === 'error' || reason.kind === 'privilege'
       const needsPerson = isOffline && (await services.drills.listManualPowerNodes(cluster)).includes(node)
       const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson }, say, words)
 
       const card: Answer = {
         title: writeTitle(isOffline ? 'offline' : 'unknown'),
         state: 'warning',
-        text,
+        text: hasAnswered ? describeUnread(reason, words) : text,
         fields: quorumFields,
         actions: isOffline ? buttons : [],
       }
-      return answer(addGuestTable(card, guests, liveStates, words))
+      return answer(addGuestTable(card, guests, words))
     }
 
+    const host = reading.value
     const warnings: string[] = []
     if (drains.some((drain) => drain.node === node)) warnings.push(fill(words.hosts.drained, { node }))
-    if (manager?.nodes[node] === 'maintenance') warnings.push(say('maintenance'))
+    const isInMaintenance =
+      haEntries.isKnown &&
+      haEntries.value.some(({ id, status }) => id === `lrm:${node}` && status.includes('maintenance mode'))
+    if (isInMaintenance) warnings.push(say('maintenance'))
+
+    const ha = judgeHaOn(node, haEntries, resources.nodes)
+    warnings.push(...listHaFaults(ha, asker.language).map(({ text }) => text))
+    const unprotectedCount = [...ha.guests.values()].filter(({ verdict }) => verdict === 'unprotected').length
+    if (unprotectedCount > 0) warnings.push(say('unprotected', { count: unprotectedCount }))
 
     const storages = resources.storages.filter((storage) => storage.node === node)
     const storageLines = storages.map((storage) => describeStorage(storage, words))
-    const isHealthy = voters.quorate && warnings.length === 0 && storages.every(({ status }) => status === 'available')
+    const areGuestsFine = guests.every((guest) => guest.status !== 'unknown' && !isTroubled(guest))
+    const isHealthy =
+      voters.quorate &&
+      !voters.unread &&
+      areGuestsFine &&
+      warnings.length === 0 &&
+      storages.every(({ status }) => status === 'available')
 
-    const running = guests.filter(({ vmid }) => liveStates.get(vmid)?.status === 'running').length
+    const running = guests.filter(isWorking).length
     const areGuestsKnown = guests.length > 0 && guests.every(({ vmid }) => liveStates.has(vmid))
     const title = writeTitle('online')
 
@@ -149,9 +173,22 @@ export default defineCommand({
         { name: words.labels.storage, value: storageLines.join('\n') || words.say.none },
       ],
     }
-    return answer(addGuestTable(card, guests, liveStates, words))
+    return answer(addGuestTable(card, guests, words))
   },
 })
+
+/** Leaves out the HA services and the guests of other nodes. */
+function judgeHaOn(node: string, entries: Observed<HaEntry[]>, nodes: readonly Node[]): HaVerdict {
+  if (!entries.isKnown) return { ...judgeHa([]), manager: { verdict: 'unknown', reason: entries.reason } }
+
+  const { manager, lrms, guests } = judgeHa(entries.value, listAbsentNodes(nodes))
+  const sids = new Set(entries.value.filter((entry) => entry.node === node).map(({ sid }) => sid))
+  return {
+    manager,
+    lrms: new Map([...lrms].filter(([name]) => name === node)),
+    guests: new Map([...guests].filter(([sid]) => sids.has(sid))),
+  }
+}
 
 /** @param needsPerson Quorum has no means to power the node on */
 function adviseOnUnreachableNode(
@@ -168,14 +205,11 @@ function adviseOnUnreachableNode(
   return { text: say('silent'), buttons: [wakeButton, recoverButton] }
 }
 
-function addGuestTable(card: Answer, guests: readonly Guest[], liveStates: LiveStates, words: Words): Answer {
+function addGuestTable(card: Answer, guests: readonly Guest[], words: Words): Answer {
   if (guests.length === 0) return card
 
   const { labels } = words
-  const rows = guests.map(({ vmid, name }) => {
-    const status = liveStates.get(vmid)?.status ?? 'unknown'
-    return [String(vmid), name, guestStateCell({ status, template: false }, words)]
-  })
+  const rows = guests.map((guest) => [String(guest.vmid), guest.name, guestStateCell(guest, words)])
   return { ...card, table: tableOf(['VMID', labels.name, labels.status], rows, [labels.name, labels.status]) }
 }
 

@@ -2,9 +2,10 @@ import { z } from 'zod'
 import { guestMemoryCell, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { filterText, matchesFilters } from '../../src/cluster/guests/selection.ts'
+import { isBroken, isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { arg } from '../../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { judgeGuest } from '../../src/core/evidence/guest-condition.ts'
+import { isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -16,11 +17,13 @@ import type { Guest } from '../../src/proxmox/port.ts'
 const maxRows = 500
 const groupsInTitle = [
   'frozen',
+  'broken',
   'running',
   'stoppedVms',
   'stoppedContainers',
   'paused',
   'starting',
+  'busy',
   'unknown',
   'templates',
 ] as const
@@ -56,6 +59,8 @@ export default defineCommand({
         stoppedContainers: '{count} stopped',
         paused: '{count} paused',
         frozen: '{count} frozen (I/O error)',
+        broken: '{count} not working',
+        busy: '{count} busy',
         starting: '{count} starting',
         unknown: '{count} unknown',
         templates: '{count} templates',
@@ -81,6 +86,8 @@ export default defineCommand({
         stoppedContainers: '{count} detenidos',
         paused: '{count} en pausa',
         frozen: '{count} con error de E/S',
+        broken: '{count} sin funcionar',
+        busy: '{count} en transición',
         starting: '{count} iniciando',
         unknown: '{count} en estado desconocido',
         templates: '{count} plantillas',
@@ -121,7 +128,7 @@ export default defineCommand({
       .map((guest) => (online.has(guest.node) ? guest : { ...guest, status: 'unknown' as const }))
       .filter((guest) => guest.kind === kind)
       .filter((guest) => matchesFilters(guest, { ...args, node }))
-      .filter(({ status }) => args.running !== true || !['stopped', 'unknown', 'io-error'].includes(status))
+      .filter((guest) => args.running !== true || isWorking(guest))
       .filter(({ status }) => args.running !== false || status === 'stopped')
 
     const title = say(kind === 'qemu' ? 'vms' : 'containers', { cluster, count: listed.length })
@@ -139,7 +146,7 @@ export default defineCommand({
 
     const card: Answer = {
       title: `${title}: ${counts.join(', ')}`,
-      state: groups.includes('unknown') || groups.includes('frozen') ? 'warning' : 'info',
+      state: groups.includes('unknown') || listed.some(isTroubled) ? 'warning' : 'info',
     }
     if (listed.length > maxRows) card.text = say('more', { count: maxRows })
     card.table = tableOf(
@@ -151,13 +158,15 @@ export default defineCommand({
   },
 })
 
-function findGroup({ kind, status, template }: Guest): (typeof groupsInTitle)[number] {
+function findGroup({ kind, status, template, openStart }: Guest): (typeof groupsInTitle)[number] {
   if (template) return 'templates'
 
-  const condition = judgeGuest({ status })
+  const condition = judgeGuest({ status, openStart })
   if (condition === 'works') return 'running'
   if (condition === 'stopped') return kind === 'qemu' ? 'stoppedVms' : 'stoppedContainers'
-  return condition === 'frozen' || condition === 'starting' || condition === 'paused' ? condition : 'unknown'
+  if (condition === 'frozen' || condition === 'starting' || condition === 'paused' || condition === 'busy')
+    return condition
+  return isBroken(condition) ? 'broken' : 'unknown'
 }
 
 function buildRow(guest: Guest, words: Words): (string | Cell)[] {

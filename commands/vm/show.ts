@@ -14,9 +14,12 @@ import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
+import { isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { arg, formatSize, MiB } from '../../src/core/args.ts'
 import { asDetail, cellToField } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { fill, type Values } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { optionalField } from '../../src/core/message.ts'
@@ -25,6 +28,7 @@ import type { Words } from '../../src/core/ports.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
 import { tryWithin } from '../../src/core/try-within.ts'
 import { draw } from '../../src/features/charts/draw.ts'
+import { explainGuest, readWhySite } from '../../src/features/incidents/verdicts/explain-guest.ts'
 import { toDataUrl } from '../../src/features/png/data-url.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
@@ -40,7 +44,7 @@ export default defineCommand({
   role: 'viewer',
   risk: 'reads',
   pools: ['guest'],
-  needs: [reads.guests, reads.nodes, reads.storages, asksAgent],
+  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages, asksAgent],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
   text: {
@@ -154,19 +158,33 @@ export default defineCommand({
     const context = typedContext as typeof typedContext & Context
     const { args, proxmox, cluster, say, services, asker, signal } = context
     const words = services.words[asker.language]
-    const stored = await readGuest(proxmox, args.guest, cluster, signal)
+    let stored: GuestFacts
+    try {
+      stored = await readGuest(proxmox, args.guest, cluster, signal)
+    } catch (error) {
+      // `why` needs no answer of the guest's node. It may name other guests, so it is not for roles that are limited to pools.
+      const isNodeOffline = error instanceof Refused && /^(?:node-offline|guest-names-unknown)/.test(error.code)
+      if (!isNodeOffline || asker.pools !== undefined) throw error
+      return answer(await explainGuest(context, await readWhySite(context), args.guest))
+    }
     const details = await readDetails(context, stored)
 
-    const { guest, state } = stored
+    const { guest } = stored
     const current = { ...stored, config: withoutPending(stored.config, details.pending) }
     const fields = [...describeState(context, current, details), ...describeConfig(context, current).map(asDetail)]
-    if (state.status === 'running') fields.push(...loadFields(guest, say, words))
+    if (isWorking(withOwnStatus(stored))) fields.push(...loadFields(guest, say, words))
 
     const card: Answer = { title: buildTitle(context, stored), fields }
+    if (isTroubled(withOwnStatus(stored))) card.state = 'warning'
     if (details.chart) card.image = { alt: say('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
     card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, words))
     return answer(card)
   },
+})
+
+const withOwnStatus = ({ guest, state }: Pick<GuestFacts, 'guest' | 'state'>): Guest => ({
+  ...guest,
+  status: state.status,
 })
 
 type Say = (key: string, values?: Values) => string
@@ -175,8 +193,8 @@ type Details = Awaited<ReturnType<typeof readDetails>>
 
 /** What the card can do without. Each part is undefined if it cannot be read in time. */
 async function readDetails({ proxmox, services, cluster, asker }: WithWords<never>, facts: GuestFacts) {
-  const { guest, state } = facts
-  const isRunning = state.status === 'running'
+  const { guest } = facts
+  const isRunning = isWorking(withOwnStatus(facts))
   const reportsAddresses = isRunning && hasAgent(facts)
 
   const drawChart = async (signal: AbortSignal) => {
@@ -211,9 +229,13 @@ function withoutPending(config: GuestConfig, pending: readonly PendingChange[] =
 function listActions({ guest, config, state }: GuestFacts): Parameters<typeof guestButton>[0][] {
   if (config.lock !== undefined) return config.lock === 'suspended' ? ['vm start'] : []
   if (guest.template) return ['vm clone']
-  if (state.status === 'stopped') return ['vm start', 'vm snapshot', 'backup run']
-  if (state.status === 'running') return ['vm shutdown', 'vm reboot', 'vm snapshot', 'backup run']
-  return state.status === 'unknown' ? ['vm stop'] : ['vm resume', 'vm stop']
+
+  const condition = judgeGuest(withOwnStatus({ guest, state }))
+  if (condition === 'stopped') return ['vm start', 'vm snapshot', 'backup run']
+  if (condition === 'works') return ['vm shutdown', 'vm reboot', 'vm snapshot', 'backup run']
+
+  const canResume = condition === 'paused' || condition === 'frozen' || state.status === 'prelaunch'
+  return canResume ? ['vm resume', 'vm stop'] : ['vm stop']
 }
 
 /**
@@ -227,7 +249,7 @@ function buildTitle({ say, services, asker }: Context, { guest, state }: GuestFa
   const stoppedText = say(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
   const stateText = isStopped
     ? stoppedText
-    : guestStateCell({ status: state.status, template: guest.template }, services.words[asker.language]).text
+    : guestStateCell(withOwnStatus({ guest, state }), services.words[asker.language]).text
 
   const values = { guest: guestTitle(guest), node: guest.node, state: stateText }
   return say(state.status === 'unknown' ? 'titleUnknown' : 'title', values)
@@ -239,9 +261,9 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
   const { none, unknown } = words.say
   const { guest, state, config } = facts
   const { snapshots, pending } = details
-  const isRunning = state.status === 'running'
+  const isRunning = isWorking(withOwnStatus(facts))
 
-  const status = guestStateCell({ status: state.status, template: guest.template }, words)
+  const status = guestStateCell(withOwnStatus({ guest, state }), words)
   const statusText = isRunning ? `${status.text}, ${formatDuration(state.uptime)}` : status.text
   const snapshotNames = snapshots ? listNames(snapshots.toReversed(), words) || none : unknown
   const pendingLines = pending?.map(({ key, next }) => `${key}: ${next ?? none}`)
@@ -256,7 +278,7 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
     { name: say('lastBackup'), value: describeLastBackup(context, details) },
     asDetail({ name: 'Snapshots', value: snapshotNames }),
     ...optionalField(words.guests.expires, expiresAt && moment(expiresAt * 1000, asker)),
-    ...optionalField(say('pending'), pendingLines?.join('\n')),
+    ...optionalField(say('pending'), pendingLines?.join('\n') ?? unknown),
   ]
   if (isRunning) fields.push(asDetail(describeConsole(context, guest)))
   return fields

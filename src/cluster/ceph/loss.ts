@@ -54,12 +54,24 @@ const describeTarget = (target: LossTarget): string => ('node' in target ? targe
 
 /** Predicts the loss with a fixed number of requests. It never throws: what cannot be read gives `unknown`. */
 export async function readCephLoss(proxmox: Proxmox, target: LossTarget, options: CallOptions = {}): Promise<CephLoss> {
-  const unknown: CephLoss = { verdict: 'unknown', isDegraded: false, values: { target: describeTarget(target) } }
+  const [loss] = await readCephLosses(proxmox, [target], options)
+  return loss!
+}
+
+/** Predicts the loss of each target alone, from one reading. */
+export async function readCephLosses(
+  proxmox: Proxmox,
+  targets: readonly LossTarget[],
+  options: CallOptions,
+): Promise<CephLoss[]> {
+  const unknown = targets.map(
+    (target): CephLoss => ({ verdict: 'unknown', isDegraded: false, values: { target: describeTarget(target) } }),
+  )
 
   let reading = await readCeph(proxmox, options)
   // An election of the monitors is usually over after the 5 s that this answer has taken.
   if (reading.state === 'silent') reading = await readCeph(proxmox, options)
-  if (reading.state === 'absent') return { verdict: 'no-ceph', isDegraded: false, values: {} }
+  if (reading.state === 'absent') return targets.map(() => ({ verdict: 'no-ceph', isDegraded: false, values: {} }))
   if (reading.state !== 'running' || !reading.status.hasActiveManager) return unknown
 
   try {
@@ -71,7 +83,8 @@ export async function readCephLoss(proxmox: Proxmox, target: LossTarget, options
       proxmox.cephMonitors(node, options),
     ])
     const offlineNodes = listAbsentNodes(members)
-    return predictLoss({ ...layout, status: reading.status, monitors, offlineNodes }, target)
+    const facts = { ...layout, status: reading.status, monitors, offlineNodes }
+    return targets.map((target) => predictLoss(facts, target))
   } catch {
     return unknown
   }

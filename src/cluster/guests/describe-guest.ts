@@ -2,7 +2,8 @@
 
 import { formatSize } from '../../core/args.ts'
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
-import { type GuestCondition, judgeGuest } from '../../core/evidence/guest-condition.ts'
+import { type GuestCondition, type GuestFacts, isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
+import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import type { Tone } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
 import type { Cell } from '../../core/table.ts'
@@ -27,9 +28,16 @@ export function describeStatus(status: string, { guestStates }: Pick<Words, 'gue
   return Object.hasOwn(guestStates, status) ? guestStates[status as keyof typeof guestStates] : status
 }
 
-export function guestStateCell(guest: Pick<Guest, 'status' | 'template'>, words: Words): Cell {
+/** Like its status, but a process whose start has not succeeded is not called running. */
+export function describeCondition(guest: GuestFacts, words: Words): string {
+  const condition = judgeGuest(guest)
+  if (condition === 'start-failed') return words.ha.outlook.startFailed
+  return condition === 'starting' ? words.guestStates.prelaunch : describeStatus(guest.status, words)
+}
+
+export function guestStateCell(guest: Pick<Guest, 'status' | 'template' | 'openStart'>, words: Words): Cell {
   if (guest.template) return { text: words.guestStates.template, tone: 'off' }
-  return { text: describeStatus(guest.status, words), tone: conditionTones[judgeGuest(guest)] }
+  return { text: describeCondition(guest, words), tone: conditionTones[judgeGuest(guest)] }
 }
 
 /** The tone for the HA state of a guest, as Proxmox names it. */
@@ -38,13 +46,13 @@ export function haTone(state: string): Tone {
   if (['stopped', 'disabled', 'ignored'].includes(state)) return 'off'
   if (['error', 'fence', 'recovery', 'not found'].includes(state)) return 'bad'
   if (['freeze', 'ignore'].includes(state)) return 'warning'
-  return 'busy'
+  return isFamiliarHaState(state) ? 'busy' : 'unknown'
 }
 
 /** What a running guest uses now. Unknown in its first seconds, until the cluster has its statistics. */
 export function describeLoad(guest: Guest): { cpuPercent: number; memory: Cell } | 'unknown' {
-  const { status, cpu, memory, maxMemory } = guest
-  if (status !== 'running') return 'unknown'
+  const { cpu, memory, maxMemory } = guest
+  if (!isWorking(guest)) return 'unknown'
   if (cpu === undefined || !memory || maxMemory === 0) return 'unknown'
 
   return { cpuPercent: percentOf(cpu, 1), memory: usageCell(memory, maxMemory) }

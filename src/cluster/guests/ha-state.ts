@@ -1,5 +1,7 @@
 import { Refused } from '../../core/errors.ts'
-import { isUp } from '../../core/evidence/node-liveness.ts'
+import { type HaVerdict, isFamiliarHaState, judgeHa } from '../../core/evidence/ha-protection.ts'
+import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
+import { observe, type Reason, unobserved } from '../../core/evidence/observed.ts'
 import { findGuest, readResources } from '../../core/guests/find.ts'
 import type {
   Guest,
@@ -18,6 +20,8 @@ export interface HaSite extends Resources {
   entries: HaEntry[]
   /** Missing if it cannot be read. */
   manager?: ManagerStatus
+  /** Why `manager` is missing. */
+  managerUnread?: Reason
   managed: HaResource[]
   /** Affinity rules, from Proxmox VE 9. */
   rules?: HaRule[]
@@ -31,7 +35,7 @@ export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaS
   const [resources, entries, manager, managed, affinities] = await Promise.all([
     readResources(proxmox, signal),
     proxmox.haStatus({ signal }),
-    proxmox.managerStatus({ signal }).catch(() => undefined),
+    observe(proxmox.managerStatus({ signal })),
     proxmox.haResources({ signal }),
     haRules
       ? proxmox.haRules({ signal }).then((rules) => ({ rules }))
@@ -39,9 +43,29 @@ export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaS
   ])
 
   const site: HaSite = { ...resources, entries, managed, ...affinities }
-  if (manager) site.manager = manager
+  if (manager.isKnown) site.manager = manager.value
+  else site.managerUnread = manager.reason
   return site
 }
+
+/** Judges HA by its status list. The manager's own status has further states, so nothing is protected while that is in doubt. */
+export function judgeSite(site: HaSite): HaVerdict {
+  const ha = judgeHa(site.entries, listAbsentNodes(site.nodes))
+  const guests = new Map(ha.guests)
+  const oddNodeState = Object.values(site.manager?.nodes ?? {}).find((state) => !haNodeStates.includes(state))
+
+  for (const [sid, { verdict }] of ha.guests) {
+    if (verdict !== 'protected') continue
+
+    const state = site.manager?.services[sid]?.state
+    const oddState = state === undefined || isFamiliarHaState(state) ? oddNodeState : state
+    const reason = oddState === undefined ? site.managerUnread : unobserved('unfamiliar', oddState).reason
+    if (reason) guests.set(sid, { verdict: 'unknown', reason })
+  }
+  return { ...ha, guests }
+}
+
+const haNodeStates = ['online', 'maintenance', 'unknown', 'fence', 'gone']
 
 /** The id of a guest in HA: `vm:100`, `ct:101`. */
 export const sidOf = ({ kind, vmid }: { kind: 'qemu' | 'lxc'; vmid: number }): string =>

@@ -1,3 +1,4 @@
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { Services } from '../../core/services.ts'
 import type { Guest } from '../../proxmox/port.ts'
 import { isUnnamed } from './guest.ts'
@@ -18,7 +19,8 @@ export async function withKnownNames(
 ): Promise<readonly Guest[]> {
   if (!guests.some(lacksName)) return guests
 
-  const incidents = await services.incidents.list({ cluster, live: true, most: mostIncidents }).catch(() => [])
+  const reading = services.incidents.list({ cluster, live: true, most: mostIncidents })
+  const incidents = (await bestEffort(reading, 'The guests are then shown by their VMIDs.')) ?? []
   const names = new Map<string, string>()
   for (const { guest, name } of incidents.flatMap(({ affected }) => affected)) {
     if (name !== undefined && !isUnnamed({ name })) names.set(guest, name)

@@ -1,8 +1,12 @@
+import { observe, type Reason } from '../../core/evidence/observed.ts'
 import { fill, type Values } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Words } from '../../core/ports.ts'
-import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox, Qdevice, Votes } from '../../proxmox/port.ts'
+import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox } from '../../proxmox/port.ts'
+import { describeUnread } from '../ha/prediction/outlook.ts'
 import { readStartFacts, type StartFacts } from '../ha/prediction/start-facts.ts'
+import type { Voters } from '../ha/quorum.ts'
+import { readVotersOf } from '../ha/voters.ts'
 import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
 import { type HaSite, readHa, sidOf } from './ha-state.ts'
 
@@ -11,9 +15,8 @@ export interface SiteFacts extends StartFacts {
   ha: HaSite
   zfsCaches: ZfsCaches
   status: ClusterStatus
-  /** Missing if corosync.conf cannot be read. */
-  votes?: Votes[]
-  qdevice: Qdevice
+  voters: Voters
+  /** Missing if datacenter.cfg cannot be read. */
   options?: ClusterOptions
   /** By VMID. A guest whose configuration cannot be read is missing. */
   configs: ReadonlyMap<number, GuestConfig>
@@ -25,29 +28,28 @@ export async function readSite(
   needsConfig: (guest: Guest, isManaged: boolean) => boolean,
   signal: AbortSignal,
 ): Promise<SiteFacts> {
-  const [ha, status, votes, qdevice, options] = await Promise.all([
+  const statusReading = proxmox.clusterStatus({ signal })
+  const [ha, status, voters, options] = await Promise.all([
     readHa(proxmox, signal),
-    proxmox.clusterStatus({ signal }),
-    proxmox.votes({ signal }).catch(() => undefined),
-    proxmox.qdevice({ signal }).catch(() => ({})),
-    proxmox.clusterOptions({ signal }).catch(() => undefined),
+    statusReading,
+    statusReading.then((read) => readVotersOf(read, proxmox, { signal })),
+    observe(proxmox.clusterOptions({ signal })),
   ])
 
   const managedSids = new Set(ha.managed.map(({ sid }) => sid))
   const guests = ha.guests.filter((guest) => needsConfig(guest, managedSids.has(sidOf(guest))))
   const configs = new Map<number, GuestConfig>()
   await requestEach(guests, async (guest) => {
-    const config = await proxmox.guestConfig(guest, { signal }).catch(() => undefined)
-    if (config) configs.set(guest.vmid, config)
+    const config = await observe(proxmox.guestConfig(guest, { signal }))
+    if (config.isKnown) configs.set(guest.vmid, config.value)
   })
   const [startFacts, zfsCaches] = await Promise.all([
     readStartFacts(proxmox, [...configs.values()], signal),
     readZfsCaches(proxmox, ha),
   ])
 
-  const site: SiteFacts = { ha, status, qdevice, ...startFacts, configs, zfsCaches }
-  if (votes) site.votes = votes
-  if (options) site.options = options
+  const site: SiteFacts = { ha, status, voters, ...startFacts, configs, zfsCaches }
+  if (options.isKnown) site.options = options.value
   return site
 }
 
@@ -60,6 +62,7 @@ interface Prediction {
   outcome: keyof Words['ha']['impact']['outcomes']
   code: keyof Words['ha']['impact']['predictions']
   values: Values
+  reason?: Reason
   blocksShutdown?: true
   tight?: true
   replica?: keyof Words['ha']['impact']['replicas']
@@ -82,6 +85,7 @@ export function describePrediction(prediction: Prediction, words: Words): [then:
   if (prediction.tight) consequences.push(fill(tight, values))
 
   const reasons = [fill(predictions[prediction.code], values)]
+  if (prediction.reason) reasons.push(describeUnread(prediction.reason, words))
   if (prediction.replica) reasons.push(replicas[prediction.replica])
 
   return [consequences.join('; '), reasons.join(' ')]

@@ -1,8 +1,11 @@
+import { type HaVerdict, type LrmVerdict, type Protection, protectionOf } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
+import type { Reason } from '../../core/evidence/observed.ts'
 import type { ShutdownPolicy } from '../../proxmox/port.ts'
 import { parseConfig, storagesInUse } from '../guests/config/parse.ts'
+import { withoutZfsCaches } from '../guests/free-memory.ts'
 import { hasAgent } from '../guests/guest.ts'
-import { disarmedState, type HaSite, sidOf } from '../guests/ha-state.ts'
+import { disarmedState, type HaSite, judgeSite, sidOf } from '../guests/ha-state.ts'
 import type { SiteFacts } from '../guests/prediction.ts'
 import { type Affinities, toAffinities } from './affinity.ts'
 import {
@@ -13,7 +16,7 @@ import {
   type StartBlocker,
 } from './prediction/start-blockers.ts'
 import type { Replica } from './prediction/start-facts.ts'
-import { parseQdevice, type Qdevice, type Voters } from './quorum.ts'
+import type { Qdevice, Voters } from './quorum.ts'
 import { type Intake, judgeIntake } from './receiving-nodes.ts'
 
 /** A guest and what limits the nodes it can run on. */
@@ -46,6 +49,8 @@ export interface ModelNode {
   online: boolean
   /** Whether it may receive guests. Default: `open` while it is online. */
   intake?: Intake
+  /** Whether its HA service starts guests. Left out while HA has no guests. */
+  lrm?: LrmVerdict | undefined
   /** The memory in use, in bytes. */
   memory: number
   maxMemory: number
@@ -57,6 +62,8 @@ export interface ClusterModel {
   quorate: boolean
   votes: readonly { name: string; votes: number }[]
   qdevice?: Qdevice
+  /** Why the votes or the QDevice could not be read. */
+  votesUnread?: Reason
   /** The node with the HA manager. */
   master?: string
   /** HA is disarmed or being disarmed. */
@@ -79,43 +86,53 @@ export interface ManagedGuest {
   /** Its node and state according to the HA manager. Both are left out until the manager has picked the guest up. */
   node?: string
   state?: string
+  protection?: Protection
 }
 
-export const votersOf = (model: ClusterModel): Voters => ({ ...model, members: model.nodes })
+export const votersOf = (model: ClusterModel): Voters => ({ ...model, members: model.nodes, unread: model.votesUnread })
 
 /** The nodes that may receive guests. */
 export const openNodesOf = ({ nodes }: ClusterModel): ModelNode[] =>
   nodes.filter(({ online, intake = 'open' }) => online && intake === 'open')
 
-/** Converts what was read of a cluster. Unreadable parts get Proxmox's defaults. */
+/** Converts what was read of a cluster. Unreadable options get Proxmox's defaults. */
 export function modelCluster(site: SiteFacts): ClusterModel {
-  const { ha, status, votes, qdevice, options } = site
+  const { ha, voters, options } = site
+  const verdict = judgeSite(ha)
+  const entriesBySid = new Map(ha.entries.map((entry) => [entry.sid, entry]))
   // Proxmox ignores a rule that has errors.
   const effectiveRules = ha.rules?.filter(({ errors }) => Object.keys(errors).length === 0)
 
   const model: ClusterModel = {
-    nodes: ha.nodes.map((node) => modelNode(node, ha)),
-    quorate: status.cluster?.quorate ?? true,
-    votes: votes ?? [],
+    nodes: withoutZfsCaches(ha.nodes, site.zfsCaches).map((node) => modelNode(node, ha, verdict)),
+    quorate: voters.quorate,
+    votes: voters.votes,
     disarmed: disarmedState(ha) !== undefined,
     policy: options?.shutdownPolicy ?? 'conditional',
     scheduler: options ? (options.scheduler ?? 'basic') : 'unknown',
     affinities: toAffinities({ ...ha, rules: effectiveRules }),
     guests: ha.guests.filter(({ template }) => !template).map((guest) => modelGuest(guest, site)),
-    managed: ha.managed.map((resource) => modelManagedGuest(resource, ha)),
+    managed: ha.managed.map((resource) => ({
+      ...modelManagedGuest(resource, entriesBySid.get(resource.sid), ha),
+      protection: protectionOf(verdict, resource.sid),
+    })),
   }
 
-  const device = parseQdevice(qdevice, status.members.length)
-  if (device) model.qdevice = device
+  if (voters.qdevice) model.qdevice = voters.qdevice
+  if (voters.unread) model.votesUnread = voters.unread
   if (ha.manager?.master !== undefined) model.master = ha.manager.master
 
   return model
 }
 
-function modelNode({ name, status, memory, maxMemory }: HaSite['nodes'][number], ha: HaSite): ModelNode {
+function modelNode(
+  { name, status, memory, maxMemory }: HaSite['nodes'][number],
+  ha: HaSite,
+  { lrms }: HaVerdict,
+): ModelNode {
   // Without statistics, as in the first seconds after its start, the status of an online node is `unknown`.
   const online = !hasLeftCluster({ status })
-  return { name, online, intake: judgeIntake(ha, name), memory, maxMemory }
+  return { name, online, intake: judgeIntake(ha, name), lrm: lrms.get(name), memory, maxMemory }
 }
 
 export function modelGuest(guest: HaSite['guests'][number], site: SiteFacts): ModelGuest {
@@ -147,7 +164,11 @@ export function modelGuest(guest: HaSite['guests'][number], site: SiteFacts): Mo
   }
 }
 
-function modelManagedGuest(resource: HaSite['managed'][number], { manager, groups }: HaSite): ManagedGuest {
+function modelManagedGuest(
+  resource: HaSite['managed'][number],
+  entry: HaSite['entries'][number] | undefined,
+  { manager, groups }: HaSite,
+): ManagedGuest {
   const { sid, state, maxRelocate } = resource
 
   // Before Proxmox VE 9 failback is a setting of the guest's group.
@@ -155,6 +176,8 @@ function modelManagedGuest(resource: HaSite['managed'][number], { manager, group
   const failback = group ? !group.nofailback : resource.failback
 
   const guest: ManagedGuest = { sid, wanted: state, failback, maxRelocate }
+  if (!manager && entry?.crmState !== undefined) return { ...guest, node: entry.node, state: entry.crmState }
+
   const service = manager?.services[sid]
   if (service?.node === undefined) return guest
   return { ...guest, node: service.node, state: service.state }

@@ -15,7 +15,7 @@ import type { Voters } from './quorum.ts'
 /**
  * - `only-node`: there is no other node, so there is no quorum or redundancy to keep.
  * - `quorum-lost`: the other nodes have too few votes.
- * - `quorum-unknown`: the expected votes were lowered by hand, to a number that the API does not show.
+ * - `quorum-unknown`: the votes cannot be read, or the expected ones were lowered by hand to a number that the API does not show.
  * - `ceph-unsafe`: Ceph would stop or have no redundancy left, or cannot be read.
  * - `ceph-degraded`: Ceph lacks redundancy already, even if this node makes that no worse.
  * - `ha-unsettled`: HA has a guest, on any node, that it is recovering or will not move.

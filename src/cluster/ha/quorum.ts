@@ -1,4 +1,5 @@
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import type { Reason } from '../../core/evidence/observed.ts'
 
 /** Who votes in a cluster, and how many more nodes it can lose. */
 export interface Quorum {
@@ -15,6 +16,8 @@ export interface Quorum {
    */
   margin?: number
   offline: string[]
+  /** As in `Voters`. The sums are then a guess, and there is no `margin`. */
+  unread?: Reason
 }
 
 /** An outside vote for clusters with few nodes. */
@@ -30,6 +33,8 @@ export interface Voters {
   /** The votes in corosync.conf. If that cannot be read, the list is empty and each member counts one vote. */
   votes: readonly NodeVotes[]
   qdevice?: Qdevice | undefined
+  /** Why the votes or the QDevice could not be read. */
+  unread?: Reason | undefined
 }
 
 interface NodeVotes {
@@ -38,7 +43,7 @@ interface NodeVotes {
 }
 
 /** Sums up the votes. A node of `votes` that is no member counts as offline. */
-export function computeQuorum({ quorate, members, votes, qdevice }: Voters): Quorum {
+export function computeQuorum({ quorate, members, votes, qdevice, unread }: Voters): Quorum {
   const nodes = votes.length > 0 ? votes : members.map(({ name }) => ({ name, votes: 1 }))
   const onlineNames = new Set(listUpNodes(members))
   const onlineNodes = nodes.filter(({ name }) => onlineNames.has(name))
@@ -48,6 +53,7 @@ export function computeQuorum({ quorate, members, votes, qdevice }: Voters): Quo
   const present = sumVotes(onlineNodes) + (qdevice?.isConnected ? qdevice.votes : 0)
   const needed = Math.floor(expected / 2) + 1
   const quorum: Quorum = { expected, present, needed, quorate, offline }
+  if (unread) return { ...quorum, unread }
 
   const hasMajority = present >= needed
   if (hasMajority === quorate) quorum.margin = countTolerableFailures(onlineNodes, present - needed)

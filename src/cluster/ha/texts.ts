@@ -1,5 +1,6 @@
 import type { Same } from '../../core/language.ts'
-import { impactEn, impactEs, outlookEn, outlookEs } from './prediction/texts.ts'
+import { outlookEn, outlookEs } from './prediction/outlook-texts.ts'
+import { impactEn, impactEs } from './prediction/texts.ts'
 import { reasonsEn, reasonsEs } from './why/texts.ts'
 
 /** The texts about HA that several commands and cards share. */

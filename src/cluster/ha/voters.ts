@@ -1,3 +1,4 @@
+import { observe } from '../../core/evidence/observed.ts'
 import type { CallOptions, ClusterStatus, Proxmox } from '../../proxmox/port.ts'
 import { parseQdevice, type Voters } from './quorum.ts'
 
@@ -6,15 +7,17 @@ export async function readVoters(proxmox: Proxmox, options: CallOptions): Promis
   return readVotersOf(await proxmox.clusterStatus(options), proxmox, options)
 }
 
-/** Reads the voters for a status that has been read already. If the votes cannot be read, each node counts as one. */
+/** Reads the voters for a status that has been read already. What cannot be read is told in `unread`. */
 export async function readVotersOf(
   { cluster, members }: ClusterStatus,
   proxmox: Proxmox,
   options: CallOptions,
 ): Promise<Voters> {
-  const [votes, device] = await Promise.all([
-    proxmox.votes(options).catch(() => []),
-    proxmox.qdevice(options).catch(() => ({})),
-  ])
-  return { quorate: cluster?.quorate ?? true, members, votes, qdevice: parseQdevice(device, members.length) }
+  const [votes, device] = await Promise.all([observe(proxmox.votes(options)), observe(proxmox.qdevice(options))])
+  const voters: Voters = { quorate: cluster?.quorate ?? true, members, votes: votes.isKnown ? votes.value : [] }
+  if (device.isKnown) voters.qdevice = parseQdevice(device.value, members.length)
+
+  const failed = [votes, device].find((reading) => !reading.isKnown)
+  if (cluster && failed) voters.unread = failed.reason
+  return voters
 }

@@ -1,4 +1,6 @@
+import { markOpenStarts } from '../evidence/guest-condition.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
+import { observe } from '../evidence/observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import { readFromNodes } from './find.ts'
 
@@ -9,27 +11,37 @@ type Task = Awaited<ReturnType<ProxmoxPort['clusterTasks']>>[number]
 const startingTask = /^(?:qm|vz)(?:start|reboot)$/
 const stoppingTask = /^(?:qm|vz)(?:stop|shutdown|suspend|rollback)$/
 
+/** Only a request for the single VM shows a pause at once. The list catches up with any further ones. */
+const maxPauseReads = 5
+const pauseReadTimeoutMs = 2000
+
 /**
  * A client whose list has the current power state of guests. `/cluster/resources` shows a start or stop up to 10 s late, and
- * the task list at once. Where the two disagree, the guest's node is asked.
+ * the task list at once. Where the two disagree, the guest's node is asked. Guests whose start has not succeeded get `openStart`.
  */
 export function withCurrentGuests<P extends ProxmoxPort>(proxmox: P): P {
   const resources: ProxmoxPort['resources'] = async (options) => {
-    const [listed, tasks] = await Promise.all([
-      proxmox.resources(options),
-      proxmox.clusterTasks(options).catch(() => []),
-    ])
-    const doubtful = findDoubtfulGuests(listed, tasks)
-    if (doubtful.length === 0) return listed
+    const [listed, tasks] = await Promise.all([proxmox.resources(options), observe(proxmox.clusterTasks(options))])
+    // `status`, `down` and `why` read the tasks too, and say so if that fails.
+    if (!tasks.isKnown) return listed
 
-    const currentByVmid = await readFromNodes(proxmox, doubtful)
-    const guests = listed.guests.map((guest) => {
+    const [currentByVmid, wordByVmid] = await Promise.all([
+      readFromNodes(proxmox, findDoubtfulGuests(listed, tasks.value)),
+      readQemuWords(proxmox, findDoubtfulPauses(listed, tasks.value)),
+    ])
+    const guests = markOpenStarts(listed.guests, tasks.value).map((guest) => {
+      const word = wordByVmid.get(guest.vmid)
+      if (word !== undefined) return { ...guest, status: word }
+
       const current = currentByVmid.get(guest.vmid)
       // The list of a node calls a paused VM running, so it only tells whether a guest is stopped.
       if (!current || isStopped(current) === isStopped(guest)) return guest
       return { ...guest, status: current.status, uptime: current.uptime }
     })
-    return { ...listed, guests }
+
+    // Plans that get the same list share further answers.
+    const isUnchanged = guests.every((guest, index) => guest === listed.guests[index])
+    return isUnchanged ? listed : { ...listed, guests }
   }
   return new Proxy(proxmox, { get: (client, name) => (name === 'resources' ? resources : Reflect.get(client, name)) })
 }
@@ -54,3 +66,32 @@ function findDoubtfulGuests({ guests, nodes }: Resources, tasks: readonly Task[]
 }
 
 const hasFailed = ({ exit }: Task): boolean => exit !== undefined && !/^(?:OK|WARNINGS)/.test(exit)
+
+/** The VMs on online nodes whose listed state is not what their last pause or resume leads to. */
+function findDoubtfulPauses({ guests, nodes }: Resources, tasks: readonly Task[]): Guest[] {
+  const findLastTimes = (type: RegExp) => {
+    const matching = tasks.filter((task) => type.test(task.type) && !hasFailed(task))
+    return new Map(
+      matching.sort((a, b) => a.starttime - b.starttime).map(({ id, starttime }) => [Number(id), starttime]),
+    )
+  }
+  const pauses = findLastTimes(/^qm(?:pause|suspend)$/)
+  const resumes = findLastTimes(/^qm(?:resume|start)$/)
+
+  const online = new Set(listUpNodes(nodes))
+  return guests.filter(({ vmid, node, status }) => {
+    const pausedAt = pauses.get(vmid)
+    if (pausedAt === undefined || !online.has(node)) return false
+
+    const resumedAt = resumes.get(vmid) ?? 0
+    return (status === 'running' && pausedAt >= resumedAt) || (status === 'paused' && resumedAt >= pausedAt)
+  })
+}
+
+async function readQemuWords(proxmox: ProxmoxPort, guests: readonly Guest[]): Promise<Map<number, Guest['status']>> {
+  const words = guests.slice(0, maxPauseReads).map(async (guest): Promise<[number, Guest['status']]> => {
+    const state = await observe(proxmox.guestState(guest, { timeoutMs: pauseReadTimeoutMs }))
+    return [guest.vmid, state.isKnown ? state.value.status : 'unknown']
+  })
+  return new Map(await Promise.all(words))
+}

@@ -1,16 +1,22 @@
 /** The lines of the card of `status`. Their texts are those of the command. */
-import { describeQuorum } from '../../cluster/ha/prediction/outlook.ts'
-import { computeQuorum, parseQdevice } from '../../cluster/ha/quorum.ts'
+import { describeCondition } from '../../cluster/guests/describe-guest.ts'
+import { isTroubled } from '../../cluster/guests/troubles.ts'
+import { listGuestsWithGap, listHaFaults } from '../../cluster/ha/describe-protection.ts'
+import { describeQuorum, describeUnread } from '../../cluster/ha/prediction/outlook.ts'
+import { computeQuorum, type Voters } from '../../cluster/ha/quorum.ts'
 import { formatSize } from '../../core/args.ts'
 import { nearlyFullPercent } from '../../core/cards/marks.ts'
-import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
+import { isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
+import { judgeHa } from '../../core/evidence/ha-protection.ts'
+import { hasLeftCluster, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
+import { describeReason, type Observed, type Unobserved } from '../../core/evidence/observed.ts'
 import { shortJobId } from '../../core/job-id.ts'
-import { fill, type Locale, type Values } from '../../core/language.ts'
+import { fill, type Language, type Locale, type Values } from '../../core/language.ts'
 import type { Field, State, Tone } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
-import type { Jobs } from '../../core/services.ts'
 import { moment } from '../../core/time.ts'
-import type { ClusterStatus, Guest, HaEntry, Node, Qdevice, StorageOnNode, Task, Votes } from '../../proxmox/port.ts'
+import type { JobView } from '../../core/worker.ts'
+import type { Guest, HaEntry, Node, StorageOnNode, Task } from '../../proxmox/port.ts'
 import { taskTitle } from '../../proxmox/tasks/task-history.ts'
 import { describeTask } from '../../proxmox/tasks/task-titles.ts'
 import { incidentTitle } from '../incidents/cards/incident-card.ts'
@@ -21,11 +27,12 @@ import type { ShutdownRecord } from '../power/shutdown-record.ts'
 
 const maxNodesInTitle = 3
 export const maxTasks = 5
-const maxFrozenGuests = 3
+const maxNamedGuests = 3
 
 export interface Texts {
   say(key: string, values?: Values): string
   words: Words
+  language: Language
 }
 
 export interface Line extends Field {
@@ -41,9 +48,10 @@ export function toField({ state, problem: _problem, ...field }: Line): Field {
   return tone === undefined || field.weight === 'detail' ? field : { tone, ...field }
 }
 
-const unknownLine = (name: string, problem: string, { say }: Words): Line => ({
+const unknownLine = (name: string, problem: string, { reason }: Unobserved, { words, language }: Texts): Line => ({
   name,
-  value: say.unknown,
+  value: words.say.unknown,
+  short: `${words.say.unknown}: ${describeReason(reason, language)}`,
   state: 'warning',
   tone: 'unknown',
   problem,
@@ -55,16 +63,47 @@ function listLine(name: string, entries: readonly string[], none: string): Line 
   return { name, value: entries.join('\n'), state: 'info' }
 }
 
-/** There is no line while no VM is frozen. */
-export function frozenLines(guests: readonly Guest[], downNodes: ReadonlySet<string>, { say, words }: Texts): Line[] {
-  const frozen = guests.filter(({ status, node }) => status === 'io-error' && !downNodes.has(node))
-  if (frozen.length === 0) return []
+/** HA states in which a guest should have a process. */
+const wantedByHa = ['started', 'fence', 'recovery']
 
-  const names = frozen.slice(0, maxFrozenGuests).map(({ name, vmid }) => `${name} (\`why ${vmid}\`)`)
-  if (frozen.length > names.length)
-    names.push(fill(words.incidents.moreGuests, { count: frozen.length - names.length }))
-  const problem = say('frozenGuests', { count: frozen.length })
-  return [{ name: say('frozen'), value: names.join(', '), state: 'failed', problem }]
+/** Each kind of trouble, with the key of its text for the title. */
+const troubles = {
+  frozen: { state: 'failed', inTitle: 'frozenGuests' },
+  broken: { state: 'failed', inTitle: 'brokenGuests' },
+  unfamiliar: { state: 'warning', inTitle: 'unfamiliarGuests' },
+  paused: { state: 'warning', inTitle: 'pausedGuests' },
+  stopped: { state: 'warning', inTitle: 'stoppedGuests' },
+} as const
+
+function findTrouble(guest: Guest): keyof typeof troubles | 'none' {
+  const condition = judgeGuest(guest)
+  if (condition === 'stopped' && wantedByHa.includes(guest.haState ?? '')) return condition
+  if (!isTroubled(guest)) return 'none'
+  return condition === 'frozen' || condition === 'paused' || condition === 'unfamiliar' ? condition : 'broken'
+}
+
+/** One line for each kind of trouble that some guest has. */
+export function troubleLines(guests: readonly Guest[], downNodes: ReadonlySet<string>, { say, words }: Texts): Line[] {
+  const troubled = guests.filter((guest) => findTrouble(guest) !== 'none' && !downNodes.has(guest.node))
+
+  return Object.entries(troubles).flatMap(([trouble, { state, inTitle }]) => {
+    const group = troubled.filter((guest) => findTrouble(guest) === trouble)
+    if (group.length === 0) return []
+
+    const showsWord = trouble === 'broken' || trouble === 'unfamiliar'
+    const names = group.slice(0, maxNamedGuests).map((guest) => {
+      const label = showsWord ? `${guest.name}: ${describeCondition(guest, words)}` : guest.name
+      return `${label} (\`why ${guest.vmid}\`)`
+    })
+    if (group.length > names.length)
+      names.push(fill(words.incidents.moreGuests, { count: group.length - names.length }))
+    return {
+      name: say(trouble),
+      value: names.join(', '),
+      state,
+      problem: say(inTitle, { count: group.length }),
+    }
+  })
 }
 
 export function countGuests(
@@ -74,13 +113,13 @@ export function countGuests(
   const withoutTemplates = guests.filter(({ template }) => !template)
 
   // For up to a minute Proxmox lists the guests of a failed node as running.
-  const running = withoutTemplates.filter(({ status, node }) => status === 'running' && !downNodes.has(node))
+  const running = withoutTemplates.filter((guest) => isWorking(guest) && !downNodes.has(guest.node))
   const unknown = withoutTemplates.filter(({ status, node }) => status === 'unknown' || downNodes.has(node))
   return { count: withoutTemplates.length, running: running.length, unknownCount: unknown.length }
 }
 
 /** The worst comes first. */
-export const problemStates = ['failed', 'warning'] as const
+const problemStates = ['failed', 'warning'] as const
 
 interface Findings {
   nodes: readonly Node[]
@@ -118,58 +157,54 @@ function describeNodes(nodes: readonly Node[], status: 'offline' | 'unknown', { 
   return [say(hasLeftCluster({ status }) ? 'offline' : 'unknownNodes', { nodes: listed })]
 }
 
-export function quorumLine(
-  status: ClusterStatus | undefined,
-  votes: Votes[],
-  device: Qdevice,
-  { say, words }: Texts,
-): Line {
+export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Line {
+  const { say, words } = texts
   const name = say('quorum')
-  if (!status) return unknownLine(name, say('quorumUnknown'), words)
+  if (!voters.isKnown) return unknownLine(name, say('quorumUnknown'), voters, texts)
+  if (voters.value === 'lone') return { name, value: say('lone'), state: 'ok', weight: 'detail' }
 
-  const { cluster, members } = status
-  if (!cluster) return { name, value: say('lone'), state: 'ok', weight: 'detail' }
-
-  const quorum = computeQuorum({
-    quorate: cluster.quorate,
-    members,
-    votes,
-    qdevice: parseQdevice(device, members.length),
-  })
+  const quorum = computeQuorum(voters.value)
   let state: State = 'ok'
   if (!quorum.quorate) state = 'failed'
   else if (!quorum.margin) state = 'warning'
 
   const problem = say(quorum.margin === undefined ? 'quorumUnknown' : 'noMargin')
-  return { name, value: describeQuorum(quorum, words), state, problem }
+  const sentences = [describeQuorum(quorum, words)]
+  if (quorum.unread) sentences.push(describeUnread(quorum.unread, words))
+  return { name, value: sentences.join('. '), state, problem }
 }
 
-export function haLine(ha: HaEntry[] | undefined, nodes: readonly Node[], quorum: Line, { say, words }: Texts): Line {
+export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quorum: Line, texts: Texts): Line {
+  const { say, language } = texts
   const name = 'HA'
-  if (!ha) return unknownLine(name, say('haUnknown'), words)
+  if (!entries.isKnown) return unknownLine(name, say('haUnknown'), entries, texts)
 
+  const ha = entries.value
   const guests = ha.filter(({ type }) => type === 'service')
   const manager = ha.find(({ type }) => type === 'master')
   const fencing = ha.find(({ type }) => type === 'fencing')?.armedState
   if (guests.length === 0 && !manager) return { name, value: say('noHa'), state: 'ok', weight: 'detail' }
 
-  const inError = guests.filter(({ state, crmState }) => (crmState ?? state) === 'error')
-  const isOffline = nodes.some((node) => node.name === manager?.node && hasLeftCluster(node))
-  const isStale = /old timestamp|dead/.test(manager?.status ?? '')
+  const verdict = judgeHa(ha, listAbsentNodes(nodes))
+  const inError = listGuestsWithGap(verdict, 'error')
+  const isOffline = verdict.manager.verdict === 'offline'
+  const isStale = verdict.manager.verdict === 'silent'
+  const faults = listHaFaults(verdict, language)
 
   const offlineText = quorum.state === 'failed' ? 'managerWithoutQuorum' : 'managerOffline'
   const parts: string[] = []
   if (manager) parts.push(say(isOffline ? offlineText : 'manager', { node: manager.node }))
   else parts.push(say('noManager'))
-  if (manager && isStale && !isOffline) parts.push(manager.status)
+  if (manager && isStale) parts.push(manager.status)
   parts.push(say('services', { count: guests.length }))
-  if (inError.length > 0) parts.push(say('errors', { sids: inError.map(({ sid }) => sid ?? '').join(', ') }))
+  if (inError.length > 0) parts.push(say('errors', { sids: inError.join(', ') }))
   if (fencing !== undefined) parts.push(fencing)
 
-  const value = parts.join(' · ')
+  const value = [parts.join(' · '), ...faults.map(({ text }) => text)].join('\n')
   if (inError.length > 0) return { name, value, state: 'warning', problem: say('haErrors', { count: inError.length }) }
   if (isOffline || isStale) return { name, value, state: 'warning', problem: say('haManager') }
   if (fencing?.startsWith('disarm')) return { name, value, state: 'warning', problem: say('haDisarmed') }
+  if (faults[0]) return { name, value, state: 'warning', problem: faults[0].summary }
 
   // Fencing is armed whenever all is well, so people are not told.
   return { name, value, short: parts.filter((part) => part !== 'armed').join(' · '), state: 'ok' }
@@ -195,30 +230,42 @@ export function storageLine(storages: StorageOnNode[], { say }: Texts): Line {
   return { name, value, state: 'warning', problem: first.inTitle }
 }
 
-export function tasksLine(tasks: Task[] | undefined, guests: readonly Guest[], { say, words }: Texts): Line {
-  const running = (tasks ?? []).filter(({ endtime }) => endtime === undefined)
+/** Only the tasks show a start that hangs, so the cluster is not called healthy without them. */
+export function tasksLine(tasks: Observed<Task[]>, guests: readonly Guest[], texts: Texts): Line {
+  const { say, words } = texts
+  if (!tasks.isKnown) return unknownLine(say('tasks'), say('tasksUnknown'), tasks, texts)
+
+  const running = tasks.value.filter(({ endtime }) => endtime === undefined)
   const list = (describe: (task: Task) => string): string[] => {
     const lines = running.slice(0, maxTasks).map((task) => say('task', { task: describe(task), node: task.node }))
     if (running.length > lines.length) lines.push(`+${running.length - lines.length}`)
     return lines
   }
 
-  const line = listLine(say('tasks'), list(taskTitle), tasks ? say('noTasks') : words.say.unknown)
+  const line = listLine(say('tasks'), list(taskTitle), say('noTasks'))
   if (running.length > 0) line.short = list((task) => describeTask(task, guests, words)).join('\n')
   return line
 }
 
-export function jobsLine(jobs: Awaited<ReturnType<Jobs['list']>> | undefined, { say, words }: Texts): Line {
-  const entries = jobs?.map(({ id, title }) => `${title} (${id})`) ?? []
-  const line = listLine(say('jobs'), entries, jobs ? words.say.none : words.say.unknown)
-  if (jobs?.length) line.short = jobs.map(({ id, title }) => `${title} (${shortJobId(id)})`).join('\n')
+export function jobsLine(reading: Observed<JobView[]>, { say, words }: Texts): Line {
+  if (!reading.isKnown) return listLine(say('jobs'), [], words.say.unknown)
+
+  const jobs = reading.value
+  const line = listLine(
+    say('jobs'),
+    jobs.map(({ id, title }) => `${title} (${id})`),
+    words.say.none,
+  )
+  if (jobs.length > 0) line.short = jobs.map(({ id, title }) => `${title} (${shortJobId(id)})`).join('\n')
   return line
 }
 
-export function incidentsLine(incidents: Incident[] | undefined, reader: Reader, { say, words }: Texts): Line {
+export function incidentsLine(reading: Observed<Incident[]>, reader: Reader, texts: Texts): Line {
+  const { say, words } = texts
   const name = say('incidents')
-  if (!incidents) return unknownLine(name, say('incidentsUnknown'), words)
+  if (!reading.isKnown) return unknownLine(name, say('incidentsUnknown'), reading, texts)
 
+  const incidents = reading.value
   const entries = incidents.slice(0, maxTasks).map((incident) => `${incidentTitle(incident, reader)} (${incident.id})`)
   const line = listLine(name, entries, words.say.none)
   if (incidents.length === 0) return line
@@ -233,11 +280,11 @@ export function incidentsLine(incidents: Incident[] | undefined, reader: Reader,
 /** There is no line unless a shutdown has left something to put back, and no job is at it. */
 export function owedStartLines(
   record: ShutdownRecord | undefined,
-  jobs: Awaited<ReturnType<Jobs['list']>> | undefined,
+  jobs: readonly JobView[],
   locale: Locale,
   { say }: Texts,
 ): Line[] {
-  if (!record || record.phase === 'started' || jobs?.some(isPowerJob)) return []
+  if (!record || record.phase === 'started' || jobs.some(isPowerJob)) return []
 
   const value = say('startOwed', { time: moment(record.beganAtMs, locale) })
   return [{ name: say('shutdown'), value, state: 'warning', problem: say('notStarted') }]

@@ -1,7 +1,10 @@
-import { type HaSite, sidOf } from '../../cluster/guests/ha-state.ts'
+import { type HaSite, judgeSite, sidOf } from '../../cluster/guests/ha-state.ts'
+import { isBroken } from '../../cluster/guests/troubles.ts'
 import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/outlook.ts'
 import { type Intake, judgeIntake } from '../../cluster/ha/receiving-nodes.ts'
+import { type GuestCondition, judgeGuest } from '../../core/evidence/guest-condition.ts'
+import { type HaVerdict, protectionOf } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { Incident } from './incidents.ts'
 import { isOutage } from './outage.ts'
@@ -39,16 +42,17 @@ function secondsSinceSeen(entries: HaSite['entries'], name: string): number | un
   return Math.max(0, Math.max(...ofOthers) - Math.max(...ofNode))
 }
 
-/** @param running as its own node says; the cluster's list lags behind by up to a minute */
-export function outlookGuest(
-  site: HaSite,
-  guest: Guest,
-  running: boolean | undefined = isRunning(guest),
-): OutlookGuest {
+export function outlookGuest(site: HaSite, guest: Guest, ha: HaVerdict): OutlookGuest {
   const sid = sidOf(guest)
   const haState = findHaState(site, sid)
 
-  const outlook: OutlookGuest = { guest: sid, running }
+  const condition = judgeGuest(guest)
+  const outlook: OutlookGuest = {
+    guest: sid,
+    running: isRunning(condition),
+    condition,
+    protection: protectionOf(ha, sid),
+  }
   if (guest.name) outlook.name = guest.name
   if (haState) outlook.haState = haState
   if (haState && waitsForMaintenance(site, guest)) outlook.waitsForMaintenance = true
@@ -64,7 +68,10 @@ function waitsForMaintenance(site: HaSite, guest: Guest): boolean {
   return intakes.includes('maintenance') && !intakes.includes('open')
 }
 
-const isRunning = ({ status }: Guest): boolean | undefined => (status === 'unknown' ? undefined : status !== 'stopped')
+function isRunning(condition: GuestCondition): boolean | undefined {
+  if (condition === 'works') return true
+  return condition === 'stopped' || condition === 'paused' || isBroken(condition) ? false : undefined
+}
 
 /** A guest that HA is to keep stopped counts as `stopped`, whatever HA does with it at the moment. */
 function findHaState({ managed, entries }: HaSite, sid: string): string | undefined {
@@ -98,9 +105,10 @@ export function outlookGuestsOfNode(site: HaSite, node: OutlookNode, incidents: 
   const missed = new Set(affected.filter(({ state }) => state === 'down').map(({ guest }) => guest))
   const isListReliable = node.state === 'online' || affected.length === 0
 
+  const ha = judgeSite(site)
   return site.guests
     .filter((guest) => guest.node === node.name && !guest.template)
-    .map((guest) => ({ ...outlookGuest(site, guest), isListed: isListReliable && guest.status !== 'stopped' }))
+    .map((guest) => ({ ...outlookGuest(site, guest, ha), isListed: isListReliable && guest.status !== 'stopped' }))
     .filter(({ guest, haState, isListed }) => haState !== undefined || missed.has(guest) || isListed)
     .map(({ isListed, ...guest }) => ({
       ...guest,

@@ -186,8 +186,8 @@ describe('why NODE', () => {
       guests,
       managed: [{ sid: 'vm:100', state: 'started' }],
       entries: [
-        { type: 'master', node: 'pve2', timestamp: 1090 },
-        { type: 'lrm', node: 'pve1', timestamp },
+        { type: 'master', node: 'pve2', status: 'pve2 (active)', timestamp: 1090 },
+        { type: 'lrm', node: 'pve1', status: 'pve1 (active)', timestamp },
         { type: 'service', sid: 'vm:100', node: 'pve1', state: 'started', crmState: 'started' },
       ],
     }) as unknown as HaSite

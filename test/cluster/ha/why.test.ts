@@ -105,7 +105,7 @@ test('no explanation contradicts the recorded state', () => {
 
 describe('states that no recording has', () => {
   const quorum = { type: 'quorum', node: 'pve1', quorate: true } as const
-  const master = { type: 'master', node: 'pve1', timestamp: 1000 } as const
+  const master = { type: 'master', node: 'pve1', status: 'pve1 (active)', timestamp: 1000 } as const
   const service = (more: object = {}) => ({
     type: 'service' as const,
     node: 'pve1',

@@ -2,7 +2,7 @@
 import { formatSize } from '../../../core/args.ts'
 import { percentOf } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
-import { fill, type Language } from '../../../core/language.ts'
+import { fill } from '../../../core/language.ts'
 import type { Field, State, Table, Tone } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
@@ -14,20 +14,15 @@ import { listStoragesLostWith } from '../../storage/storage-cut.ts'
 import { modelCluster } from '../cluster-model.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { type Impact, type Prediction, toOutlookGuests } from './impact.ts'
-import { describeOutlook, describeQuorum } from './outlook.ts'
+import { describeOutlook, describeQuorum, describeUnread, type Reader } from './outlook.ts'
 import { hasLoweredVotes } from './quorum-outcome.ts'
 import { predictStorageLoss, storageImpact } from './storage-cut.ts'
 
-interface NodeFacts {
+export interface NodeFacts {
   look: SiteFacts
   /** The parts of Quorum itself that run on the node. */
   ownParts: readonly ('bot' | 'redis')[]
   isHaDisarmed: boolean
-}
-
-interface Reader {
-  words: Words
-  language: Language
 }
 
 const maxVerdictsInTitle = 2
@@ -60,7 +55,7 @@ const listAffected = ({ predictions }: Impact): Prediction[] => predictions.filt
 
 const isSudden = ({ kind }: Impact): boolean => kind === 'power' || kind === 'network'
 
-function listVerdicts({ impact, objections }: NodeStop, words: Words): string[] {
+export function listVerdicts({ impact, objections }: NodeStop, words: Words): string[] {
   const texts = words.ha.impact.verdicts
   const verdicts: string[] = []
   if (objections.includes('quorum-lost')) verdicts.push(texts.quorumLost)
@@ -71,19 +66,25 @@ function listVerdicts({ impact, objections }: NodeStop, words: Words): string[] 
   return verdicts.length > 0 ? verdicts : countOutcomes(listAffected(impact), words)
 }
 
-function rateNodeStop({ impact, cephLoss, objections }: NodeStop, { ownParts }: NodeFacts): State {
+/** A cluster that survives the loss still gets a warning if it has no reserve afterwards. */
+function rateNodeStop(stop: NodeStop, facts: NodeFacts): State {
+  const state = rateSurvival(stop, facts)
+  const lacksReserve = stop.impact.after.margin === 0 || stop.cephLoss.verdict === 'stays-degraded'
+  return state === 'ok' && lacksReserve ? 'warning' : state
+}
+
+/** Whether the cluster and all guests of the node work again after the loss. */
+export function rateSurvival({ impact, objections }: NodeStop, { ownParts }: NodeFacts): 'ok' | 'warning' | 'failed' {
   const predictions = listAffected(impact)
   const outcomes = predictions.map(({ outcome }) => outcome)
 
   const hasSeriousObjection = objections.some((objection) => seriousObjections.includes(objection))
   if (hasSeriousObjection || ownParts.length > 0 || outcomes.includes('down')) return 'failed'
 
-  const isQuorumAtRisk = impact.after.margin === 0 || objections.includes('quorum-unknown')
+  const isQuorumAtRisk = objections.includes('quorum-unknown')
   const isRecoveryUncertain = outcomes.includes('waits') || outcomes.includes('unknown')
   const isRecoveryFlawed = predictions.some(({ tight, replica }) => tight || replica === 'stale')
-  if (isQuorumAtRisk || isRecoveryUncertain || isRecoveryFlawed) return 'warning'
-
-  return cephLoss.verdict === 'stays-degraded' ? 'warning' : 'ok'
+  return isQuorumAtRisk || isRecoveryUncertain || isRecoveryFlawed ? 'warning' : 'ok'
 }
 
 function summarizeNodeStop({ impact, cephLoss, objections }: NodeStop, facts: NodeFacts, reader: Reader): string {
@@ -92,7 +93,7 @@ function summarizeNodeStop({ impact, cephLoss, objections }: NodeStop, facts: No
   const { card: labels } = reader.words.ha.impact
   const { node, kind, after, isMaster } = impact
   const predictions = listAffected(impact)
-  if (predictions.length === 0) return labels.nobody
+  if (predictions.length === 0 && !facts.look.ha.hidden) return labels.nobody
 
   const disclaimer = fill(labels.prediction, { node, kind })
   if (!isSudden(impact) || objections.includes('quorum-unknown')) return disclaimer
@@ -135,13 +136,13 @@ function listNodeFields(stop: NodeStop, { look, ownParts }: NodeFacts, { words, 
     if (nodeMemory.after > nodeMemory.before) fields.push(describeMemory(nodeMemory, words))
   }
 
-  if (!look.votes) fields.push({ name: words.say.warning, value: fill(labels.unread, { what: 'corosync.conf' }) })
   if (!look.options) fields.push({ name: words.say.warning, value: fill(labels.unread, { what: 'datacenter.cfg' }) })
 
   return fields
 }
 
 function describeQuorumAfter({ impact: { before, after }, objections }: NodeStop, words: Words): string {
+  if (before.unread) return `${words.ha.impact.card.votesUnread} ${describeUnread(before.unread, words)}`
   if (!hasLoweredVotes(before)) return describeQuorum(after, words)
 
   const { loweredLost, loweredUnknown } = words.ha.impact.card
@@ -227,7 +228,7 @@ export function storageImpactCard(storage: string, node: string | undefined, loo
   return {
     ...describeGuests(predictions, look, words),
     title: addVerdicts(fill(labels.storageTitle, { storage }), countOutcomes(predictions, words)),
-    text: predictions.length > 0 ? labels.storageHint : labels.storageNobody,
+    text: predictions.length > 0 || look.ha.hidden ? labels.storageHint : labels.storageNobody,
     fields: [{ name: labels.storageSeen, value: nodeNames.join(', ') }, ...fields],
   }
 }

@@ -1,3 +1,4 @@
+import type { Reason } from '../../../core/evidence/observed.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'
 import { computeQuorum, type Quorum, quorumWithout } from '../quorum.ts'
 import { countActiveGuests } from '../selection.ts'
@@ -42,6 +43,8 @@ export interface Prediction {
   home?: string
   code: PredictionCode
   values: Record<string, string | number>
+  /** Why the outcome is unknown. */
+  reason?: Reason
   /** HA would migrate it first and finds no node, so the shutdown does not finish. */
   blocksShutdown?: true
   /** The node may not have the memory for it. */
@@ -152,7 +155,7 @@ function predictDowntime(kind: LossKind, { isMaster }: { isMaster: boolean }): R
  */
 export function toOutlookGuests(prediction: Prediction): OutlookGuest[] {
   const { sid, name, to: target, possibleTargets, outcome, code } = prediction
-  if (outcome === 'off' || outcome === 'unknown' || code === 'not-taken') return []
+  if (outcome === 'off' || outcome === 'unknown' || code === 'not-taken' || code === 'dead-lrm') return []
 
   const guest = { guest: sid, name }
   switch (code) {
@@ -162,6 +165,8 @@ export function toOutlookGuests(prediction: Prediction): OutlookGuest[] {
       return [guest]
     case 'in-error':
       return [{ ...guest, haState: 'error' }]
+    case 'no-manager':
+      return [{ ...guest, haState: 'started', protection: { verdict: 'unprotected', gap: code } }]
     case 'is-frozen':
       return [{ ...guest, haState: 'freeze' }]
     case 'in-maintenance':

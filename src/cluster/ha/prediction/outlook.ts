@@ -1,4 +1,7 @@
 // Puts the outlook of a failed node into words: what is broken, what happens next by itself, and what a person should do.
+import type { GuestCondition } from '../../../core/evidence/guest-condition.ts'
+import { hasGap, type Protection } from '../../../core/evidence/ha-protection.ts'
+import { conclude, known, type Reason } from '../../../core/evidence/observed.ts'
 import { fill, type Language, type Values } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
@@ -28,6 +31,9 @@ export interface OutlookGuest {
   running?: boolean | undefined
   /** Proxmox's HA state, such as `started`, `error` or `freeze`. A guest that HA does not manage has none. */
   haState?: string | undefined
+  /** Tells a guest that is stopped from one that has a process and does not work. */
+  condition?: GuestCondition | undefined
+  protection?: Protection | undefined
   /** The node on which HA is expected to restart it, where that is predicted. */
   target?: string
   /** No other node can start it: a disk, a CD image or a device exists only on this node. */
@@ -44,6 +50,8 @@ export interface OutlookFacts {
   hasQuorum: boolean
   /** HA was disarmed: it restarts nothing. */
   isHaDisarmed?: boolean
+  /** Why a problem may have gone unseen. */
+  unread?: Reason | undefined
   /** The nodes that `node wake` cannot power on. */
   manualPowerNodes?: readonly string[] | undefined
 }
@@ -84,7 +92,7 @@ interface ForecastGroup {
   guests: OutlookGuest[]
 }
 
-interface Reader {
+export interface Reader {
   words: Words
   language: Language
 }
@@ -120,9 +128,24 @@ export function describeOutlook(facts: OutlookFacts, reader: Reader): Outlook {
   return {
     broken: describeDownGuests(facts, reader),
     next: nextSentences.join(' '),
-    action: actions.join(' ') || texts.nothingToDo,
+    action: concludeAction(actions, facts, reader),
     commands: [...new Set(commands)],
   }
+}
+
+function concludeAction(actions: readonly string[], { unread }: OutlookFacts, { words }: Reader): string {
+  const texts = words.ha.outlook
+  const conclusion = conclude(known(actions), unread ? { isKnown: false, reason: unread } : known([]))
+
+  if (conclusion.verdict === 'problems') return conclusion.problems.join(' ')
+  return conclusion.verdict === 'clear'
+    ? texts.nothingToDo
+    : `${texts.unchecked} ${describeUnread(conclusion.reason, words)}`
+}
+
+/** Words why something is unknown, as a sentence of its own. */
+export function describeUnread({ kind, detail }: Reason, { ha: { outlook } }: Words): string {
+  return fill(outlook.reason, { reason: fill(outlook.reasons[kind], { detail }) })
 }
 
 function describeDownGuests({ node, guests }: OutlookFacts, reader: Reader): string {
@@ -147,7 +170,10 @@ function describeGroup({ forecast, target, guests }: ForecastGroup, node: Outloo
 
   const pluralTexts: Partial<Record<Forecast, string>> = texts.forecastsMany
   const pluralText = guests.length > 1 ? pluralTexts[forecast] : undefined
-  const sentence = fill(pluralText ?? texts.forecasts[forecast], values)
+  let sentence = fill(pluralText ?? texts.forecasts[forecast], values)
+
+  const protection = guests[0]?.protection
+  if (protection?.verdict === 'unknown') sentence += ` ${describeUnread(protection.reason, reader.words)}`
 
   const actionTexts: Partial<Record<Forecast, string>> = texts.actions
   const actionText = actionTexts[forecast]
@@ -164,6 +190,12 @@ const commandsByForecast: Partial<Record<Forecast, string[]>> = {
   frozen: ['node wake {node}'],
   error: ['ha set {vmid} state:disabled', 'ha set {vmid} state:started'],
   disarmed: ['ha arm'],
+  paused: ['{type} resume {vmid}'],
+  hangs: ['{type} stop {vmid}', '{type} start {vmid}'],
+  ioError: ['why {vmid}'],
+  noManager: ['ha status'],
+  deadLrm: ['ha status'],
+  haUnknown: ['ha status'],
   overdue: ['ha status', 'node wake {node}'],
 }
 
@@ -245,12 +277,35 @@ function groupByForecast(facts: OutlookFacts): ForecastGroup[] {
   return groups
 }
 
-/** A guest has no forecast if it runs, is stopped on request, or waits for quorum as everything does. */
+const forecastByCondition: Partial<Record<GuestCondition, Forecast>> = {
+  paused: 'paused',
+  halted: 'hangs',
+  'start-failed': 'hangs',
+  frozen: 'ioError',
+  starting: 'booting',
+  unfamiliar: 'unclear',
+  unknown: 'unclear',
+}
+
+/** These need a person also while the guest runs. */
+function findHaFault({ protection }: OutlookGuest): Forecast | undefined {
+  if (protection?.verdict === 'unknown') return 'haUnknown'
+  if (hasGap(protection, 'no-manager')) return 'noManager'
+  if (hasGap(protection, 'disarmed')) return 'disarmed'
+  return hasGap(protection, 'dead-lrm') ? 'deadLrm' : undefined
+}
+
+/** A guest has no forecast if it works, is stopped on request, or waits for quorum as everything does. */
 function findForecast(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: OutlookFacts): Forecast | undefined {
   const { haState } = guest
   const isOnline = node.state === 'online'
 
   if (haState === 'error') return 'error'
+
+  const ownFault = isOnline && guest.condition ? forecastByCondition[guest.condition] : undefined
+  const fault = ownFault ?? findHaFault(guest)
+  if (fault !== undefined) return fault
+
   if (!isDown(guest, node)) return undefined
   if (haState === undefined || haState === 'ignored') return isOnline ? 'needsStart' : 'needsNode'
 
@@ -297,12 +352,13 @@ export function describeWait({ from, to }: RecoveryTime, { ha }: Words): string 
 
 /** Words the votes like this: `Quorate: 3 of 3 votes, can lose 1 more node`. */
 export function describeQuorum(
-  { expected, present, needed, quorate, margin }: Omit<Quorum, 'offline'>,
+  { expected, present, needed, quorate, margin, unread }: Omit<Quorum, 'offline'>,
   { ha }: Words,
 ): string {
   const { quorum } = ha.outlook
   const values = { expected, present, needed, margin }
 
+  if (unread) return quorate ? quorum.unread : quorum.lostUnread
   if (!quorate) return fill(present < needed ? quorum.lost : quorum.lostUnclear, values)
   if (margin === undefined) return fill(quorum.unclear, values)
   if (margin === 0) return fill(quorum.canLoseNone, values)
@@ -312,7 +368,7 @@ export function describeQuorum(
 const maxNameCount = 6
 
 /** Lists guests like this: `web1, db1 and 3 more`. */
-function listNames(guests: readonly OutlookGuest[], { words, language }: Reader): string {
+export function listNames(guests: readonly OutlookGuest[], { words, language }: Reader): string {
   const items = guests.slice(0, maxNameCount).map(({ guest, name }) => name ?? guest)
 
   const hiddenCount = guests.length - maxNameCount

@@ -1,3 +1,5 @@
+import { hasGap } from '../../../core/evidence/ha-protection.ts'
+import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
 import { findNodeAffinity, listResourceAffinities } from '../affinity.ts'
 import type { ClusterModel, ManagedGuest, ModelGuest } from '../cluster-model.ts'
@@ -44,18 +46,27 @@ function predict(model: ClusterModel, guest: ModelGuest, failure: Failure): Resu
   if (!managed) return guest.onBoot ? { outcome: 'waits', code: 'not-ha-boots' } : { outcome: 'down', code: 'not-ha' }
 
   if (managed.state === 'error') return { outcome: 'down', code: 'in-error' }
+
+  const { protection } = managed
+  if (protection?.verdict === 'unknown') return { outcome: 'unknown', code: 'ha-unknown', reason: protection.reason }
+
   const shouldRun = managed.wanted === 'started' || managed.wanted === 'enabled'
   if (!shouldRun && !guest.running) return predictStopped(model, managed, failure)
 
   if (model.disarmed) return { outcome: 'down', code: 'disarmed' }
+  if (hasGap(protection, 'no-manager')) return { outcome: 'down', code: 'no-manager' }
   if (managed.state === 'freeze') return { outcome: 'waits', code: 'is-frozen' }
   if (managed.node === undefined) return { outcome: 'down', code: 'not-taken' }
 
   const action = decideShutdownAction(model, failure)
   if (action === 'freeze') return { outcome: 'waits', code: 'frozen', values: { policy: model.policy } }
   if (failure.quorum === 'lost') return { outcome: 'down', code: 'no-quorum' }
+  if (model.votesUnread) return { outcome: 'unknown', code: 'votes-unread', reason: model.votesUnread }
   if (failure.quorum === 'unknown') return { outcome: 'unknown', code: 'quorum-unknown' }
 
+  // The node's own HA service migrates its guests, but a recovery needs only that of the target.
+  if (action === 'migrate' && hasGap(protection, 'dead-lrm'))
+    return { outcome: 'down', code: 'dead-lrm', values: { dead: failure.node } }
   return predictPlacement(model, guest, managed, failure, action)
 }
 
@@ -163,6 +174,9 @@ function predictPlacement(
   if (attempts.mayGiveUp) return predictFailedStart(guest, findBlocker(blockers, attempts.failed[0]!)!, attempts)
 
   const { targets } = attempts
+  const withoutLrm = predictWithoutLrm(model, targets)
+  if (withoutLrm) return withoutLrm
+
   const destination: Partial<Prediction> = toTargetFields(targets)
   const failbackNode = managed.failback ? findFailbackNode(model, sid, targets[0]!, failure) : undefined
   if (failbackNode !== undefined) destination.home = failbackNode
@@ -174,6 +188,17 @@ function predictPlacement(
   const replicas = (guest.replicas ?? []).filter(({ node }) => targets.includes(node))
   if (replicas.length > 0) destination.replica = replicas.some(({ isStale }) => isStale) ? 'stale' : 'synced'
   return { outcome: 'moves', ...explainRecovery(model, sid, attempts, failure), ...destination }
+}
+
+/** The manager also chooses a node whose HA service is dead, and nothing starts the guest there. */
+function predictWithoutLrm({ nodes }: ClusterModel, targets: readonly string[]): Result | undefined {
+  for (const { name, lrm } of nodes) {
+    if (!targets.includes(name)) continue
+    if (lrm?.verdict === 'unknown') return { outcome: 'unknown', code: 'ha-unknown', reason: lrm.reason }
+    if (lrm?.verdict === 'dead')
+      return { outcome: targets.length === 1 ? 'down' : 'unknown', code: 'dead-lrm', values: { dead: name } }
+  }
+  return undefined
 }
 
 function explainRecovery(
@@ -280,5 +305,5 @@ function findFailbackNode(model: ClusterModel, sid: string, at: string, failure:
 
 function lacksMemory({ nodes }: ClusterModel, { memory }: ModelGuest, to: string): boolean {
   const target = nodes.find(({ name }) => name === to)
-  return target !== undefined && target.maxMemory > 0 && target.memory + memory > target.maxMemory
+  return target !== undefined && target.maxMemory > 0 && memory > freeMemoryOf(target)
 }

@@ -3,13 +3,16 @@ import { computeQuorum, type Quorum, quorumWithout, type Voters } from '../quoru
 export type QuorumOutcome = 'kept' | 'lost' | 'unknown'
 
 /** The cluster has quorum with fewer votes than corosync.conf asks for, as after `pvecm expected`. */
-export const hasLoweredVotes = ({ quorate, present, needed }: Quorum): boolean => quorate && present < needed
+export const hasLoweredVotes = ({ quorate, present, needed, unread }: Quorum): boolean =>
+  !unread && quorate && present < needed
 
 /**
  * Whether the cluster has quorum once a node has stopped. The API does not show lowered expected votes. Corosync never
  * expects fewer than are present, so quorum is lost for certain only without a majority of those.
  */
 export function predictQuorum(node: string, voters: Voters): QuorumOutcome {
+  if (voters.unread && voters.quorate) return 'unknown'
+
   const before = computeQuorum(voters)
   const after = quorumWithout(node, voters)
   if (!hasLoweredVotes(before)) return after.quorate ? 'kept' : 'lost'

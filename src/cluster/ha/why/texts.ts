@@ -1,6 +1,6 @@
 import type { Same } from '../../../core/language.ts'
 
-/** Why a guest is in its state, or on its node. What happens next and what to do is in `../prediction/texts.ts`. */
+/** Why a guest is in its state, or on its node. What happens next and what to do is in `../prediction/outlook-texts.ts`. */
 export const reasonsEn = {
   'no-guest': '{sid} does not exist in this cluster.',
   'no-quorum':
@@ -15,6 +15,15 @@ export const reasonsEn = {
     'No HA manager is running yet. It starts within a minute after the first guest is added to HA, if the cluster has quorum.',
   'master-silent':
     'The HA manager on {node} has not been heard from for {seconds} s. Another node takes over after 2 minutes; until then HA does nothing.',
+  'master-dead': 'The HA manager on {node} no longer reports. Until one works again, HA does nothing.',
+  'dead-lrm': 'Node {node} is online, but its HA service (pve-ha-lrm) no longer reports or has lost its lock.',
+  'ha-unknown': 'HA reports "{word}", so whether it protects the guest is unknown.',
+  paused: 'It is paused or asleep ({status}). Its last tasks do not show who did that.',
+  'paused-by': '{user} paused it (task {type} on {node}).',
+  halted: 'QEMU has halted it ({status}). Only a stop and a start bring it back.',
+  'start-failed': 'Its start failed and left a process behind, which Proxmox lists as running.',
+  unfamiliar: 'Proxmox reports "{status}", a state that Quorum does not know.',
+  silent: 'Its node {node} answers, but its own process gives no status in time.',
   queued: 'The HA manager has not picked it up yet, which takes up to 10 seconds.',
   error: 'HA does not say why it is in the state "error": a stop failed, or a start ended unexpectedly.',
   'gave-up':
@@ -87,6 +96,15 @@ export const reasonsEs: Same<typeof reasonsEn> = {
     'Todavía no hay un gestor de HA. Empieza en menos de un minuto desde que se agrega el primer guest a HA, si el clúster tiene quórum.',
   'master-silent':
     'El gestor de HA en {node} no da señales desde hace {seconds} s. Otro nodo toma su lugar a los 2 minutos; hasta entonces HA no hace nada.',
+  'master-dead': 'El gestor de HA en {node} ya no da señales. Hasta que uno vuelva a funcionar, HA no hace nada.',
+  'dead-lrm': 'El nodo {node} está en línea, pero su servicio de HA (pve-ha-lrm) ya no da señales o perdió su bloqueo.',
+  'ha-unknown': 'HA informa «{word}», así que no se sabe si protege al guest.',
+  paused: 'Está en pausa o en reposo ({status}). Sus últimas tareas no muestran quién lo hizo.',
+  'paused-by': '{user} la puso en pausa (tarea {type} en {node}).',
+  halted: 'QEMU interrumpió su ejecución ({status}). Solo vuelve si la detienes y la inicias.',
+  'start-failed': 'Su inicio falló y dejó un proceso, que Proxmox muestra en ejecución.',
+  unfamiliar: 'Proxmox informa «{status}», un estado que Quorum no conoce.',
+  silent: 'Su nodo {node} responde, pero su propio proceso no informa su estado a tiempo.',
   queued: 'El gestor de HA todavía no la tomó, lo que tarda hasta 10 segundos.',
   error: 'HA no dice por qué está en el estado «error»: falló al detenerse, o un inicio terminó de forma inesperada.',
   'gave-up':

@@ -1,8 +1,8 @@
-// Reads the facts from which the command `why` explains the state of a guest and the node that it is on.
-import { Unavailable } from '../../../core/errors.ts'
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
+import { observe, type Reason } from '../../../core/evidence/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
-import type { Guest, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
+import type { Guest, GuestConfig, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
+import { type CephReading, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
 import type { HaSite } from '../../guests/ha-state.ts'
 import { type Affinities, toAffinities } from '../affinity.ts'
@@ -27,19 +27,26 @@ export interface WhyFacts {
   startBlockers?: readonly StartBlocker[]
   /** The disks whose storage the guest's node cannot reach now. */
   lost?: readonly Disk[]
-  /** The guest's last finished task. */
-  lastTask?: { type: string; node: string; user: string }
+  /** The guest's last finished task. For a paused VM it is that of the pause. */
+  lastTask?: Pick<Task, 'type' | 'node' | 'user'> & Partial<Task>
   /** The same task, if it failed. */
   lastFailed?: FailedTask
+  /** The cluster's own Ceph, if the guest has a disk on it. */
+  ceph?: CephReading
+  /** Why something was left out. */
+  unread?: Reason
 }
 
 export interface GuestState {
   node: string
   /**
-   * The status that the guest's own node reports, or `no-answer`. The cluster's list is not used, because it shows the guests
+   * The status that the guest's own node reports, or `no-answer` if the node is silent. The cluster's list shows the guests
    * of a failed node as running for up to a minute.
    */
   status: string
+  openStart?: Guest['openStart']
+  /** Its node answers, but not about its status: Proxmox waits 3 s for a QEMU that hangs. */
+  isSilent?: boolean
   template: boolean
   lock?: string
 }
@@ -87,9 +94,9 @@ export async function readWhyFacts(
   const nodes = site.nodes.map(({ name, status }) => ({ name, online: !hasLeftCluster({ status }) }))
   const isNodeOnline = nodes.some(({ name, online }) => name === guest?.node && online)
 
-  const [{ status, config }, lastTask] = await Promise.all([
-    guest && isNodeOnline ? readFromGuestNode(proxmox, guest, signal) : { status: 'unknown', config: undefined },
-    readLastTask(proxmox, vmid, signal),
+  const [ofNode, tasks] = await Promise.all([
+    guest && isNodeOnline ? readFromGuestNode(proxmox, site, guest, signal) : undefined,
+    observe(proxmox.clusterTasks({ signal })),
   ])
 
   const facts: WhyFacts = {
@@ -106,19 +113,11 @@ export async function readWhyFacts(
   if (resource) facts.resource = resource
   if (site.manager) facts.manager = site.manager
 
-  if (guest) {
-    facts.guest = { ...guest, status }
-    if (config?.lock) facts.guest.lock = config.lock
-  }
+  if (guest) facts.guest = { ...guest, status: 'unknown' }
+  Object.assign(facts, ofNode)
+  if (!tasks.isKnown) return { ...facts, unread: tasks.reason }
 
-  if (guest && config) {
-    facts.lost = findUnreachableDisks(site, guest.node, parseConfig(config).disks)
-
-    const startFacts = await readStartFacts(proxmox, [config], signal).catch(() => undefined)
-    const nodeNames = nodes.map(({ name }) => name)
-    if (startFacts) facts.startBlockers = findStartBlockers(guest, config, startFacts, nodeNames)
-  }
-
+  const lastTask = findLastTask(tasks.value, vmid, facts.guest?.status)
   if (lastTask) {
     facts.lastTask = lastTask
     const failure = findFailure(lastTask, explainError)
@@ -128,38 +127,69 @@ export async function readWhyFacts(
   return facts
 }
 
-async function readFromGuestNode(proxmox: ProxmoxPort, guest: Guest, signal: AbortSignal) {
-  const [status, config] = await Promise.all([
-    readStatus(proxmox, guest, signal),
-    proxmox.guestConfig(guest, { signal, timeoutMs: nodeTimeoutMs }).catch(() => undefined),
+async function readFromGuestNode(
+  proxmox: ProxmoxPort,
+  site: HaSite,
+  guest: Guest,
+  signal: AbortSignal,
+): Promise<Partial<WhyFacts>> {
+  const options = { signal, timeoutMs: nodeTimeoutMs }
+  const stateReading = observe(proxmox.guestState(guest, options))
+  const configReading = observe(proxmox.guestConfig(guest, options))
+  const [state, config, facts] = await Promise.all([
+    stateReading,
+    configReading,
+    configReading.then((read): Promise<Partial<WhyFacts>> | Partial<WhyFacts> =>
+      read.isKnown ? readDependencies(proxmox, site, guest, read.value, signal) : { unread: read.reason },
+    ),
   ])
-  return { status, config }
+
+  facts.guest = { ...guest }
+  if (config.isKnown && config.value.lock) facts.guest.lock = config.value.lock
+
+  if (state.isKnown) facts.guest.status = state.value.status
+  else if (state.reason.kind !== 'no-answer' && state.reason.kind !== 'offline') facts.unread = state.reason
+  else if (config.isKnown) facts.guest.isSilent = true
+  else facts.guest.status = 'no-answer'
+  return facts
 }
 
-async function readStatus(proxmox: ProxmoxPort, guest: Guest, signal: AbortSignal): Promise<string> {
-  try {
-    const { status } = await proxmox.guestState(guest, { signal, timeoutMs: nodeTimeoutMs })
-    return status
-  } catch (error) {
-    const { nodeUnreachable } = error as { nodeUnreachable?: boolean }
-    return error instanceof Unavailable || nodeUnreachable === true ? 'no-answer' : guest.status
-  }
+/** Reads the state of the storages and devices that the configuration names. */
+async function readDependencies(
+  proxmox: ProxmoxPort,
+  site: HaSite,
+  guest: Guest,
+  config: GuestConfig,
+  signal: AbortSignal,
+): Promise<Partial<WhyFacts>> {
+  const { disks } = parseConfig(config)
+  const lost = findUnreachableDisks(site, guest.node, disks)
+  const startFacts = await observe(readStartFacts(proxmox, [config], signal))
+  if (!startFacts.isKnown) return { lost, unread: startFacts.reason }
+
+  const nodeNames = site.nodes.map(({ name }) => name)
+  const startBlockers = findStartBlockers(guest, config, startFacts.value, nodeNames)
+  const usesCeph = startFacts.value.storages.some(
+    (row) => isOnOwnCeph(row) && disks.some(({ storage }) => storage === row.storage),
+  )
+  return usesCeph ? { lost, startBlockers, ceph: await readCeph(proxmox, { signal }) } : { lost, startBlockers }
 }
+
+export const isPauseTask = ({ type }: Pick<Task, 'type'>): boolean => type === 'qmpause' || type === 'qmsuspend'
 
 /** Only the newest finished task counts, because a failure before it no longer explains anything. */
-async function readLastTask(proxmox: ProxmoxPort, vmid: number, signal: AbortSignal): Promise<Task | undefined> {
-  const tasks = await proxmox.clusterTasks({ signal }).catch(() => [])
-
+function findLastTask(tasks: readonly Task[], vmid: number, status: string | undefined): Task | undefined {
   const guestTasks = tasks.filter(({ id, type }) => id === String(vmid) && !type.startsWith('ha'))
-  const finishedTasks = guestTasks.filter(({ endtime }) => endtime !== undefined)
-  return finishedTasks.sort((a, b) => b.endtime! - a.endtime!)[0]
+  const newestFirst = guestTasks.filter(({ endtime }) => endtime !== undefined).sort((a, b) => b.endtime! - a.endtime!)
+  return status === 'paused' ? newestFirst.find(isPauseTask) : newestFirst[0]
 }
 
 function findFailure(task: Task, explainError: ReadOptions['explainError']): FailedTask | undefined {
   const exitStatus = task.exit ?? 'OK'
   if (exitStatus === 'OK' || exitStatus.startsWith('WARNINGS')) return undefined
 
-  const failure: FailedTask = { ...task, raw: exitStatus }
+  // The error of a start quotes QEMU's whole command line, of 2 KB.
+  const failure: FailedTask = { ...task, raw: exitStatus.replace(/ -id \d+ .*' failed/, " …' failed") }
   const cause = explainError(exitStatus)
   if (cause !== undefined) failure.cause = cause
   return failure
@@ -179,19 +209,9 @@ function findUnreachableDisks({ storages }: HaSite, nodeName: string, disks: rea
   return disks.filter(isUnreachable).map(({ key, storage }) => ({ key, storage }))
 }
 
-/** Proxmox calls its HA manager dead after this many seconds without an update. */
-export const silentAfterSeconds = 30
-
-/** Returns the seconds since the HA manager last updated its status, by the clock of the nodes' own HA services (LRMs). */
-export function secondsSinceManagerUpdate(entries: readonly HaStatusEntry[]): number {
-  const lrmTimestamps = entries.filter(({ type }) => type === 'lrm').map(({ timestamp }) => timestamp ?? 0)
-  const now = Math.max(0, ...lrmTimestamps)
-
-  const updatedAt = entries.find(({ type }) => type === 'master')?.timestamp ?? now
-  return Math.max(0, now - updatedAt)
-}
-
 /** Finds the guest's entry in the HA status. It has none unless HA manages it. */
 export function findHaEntry({ entries, sid }: WhyFacts): HaStatusEntry | undefined {
   return entries.find((entry) => entry.type === 'service' && entry.sid === sid)
 }
+
+export { silentAfterSeconds } from '../../../core/evidence/ha-protection.ts'

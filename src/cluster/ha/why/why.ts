@@ -1,13 +1,17 @@
-import type { StartBlocker } from '../prediction/start-blockers.ts'
-import { type Reason, reason } from './reason.ts'
+import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import {
-  findHaEntry,
-  type GuestState,
-  type HaStatusEntry,
+  type HaVerdict,
+  hasGap,
+  judgeHa,
+  type Protection,
+  protectionOf,
   secondsSinceManagerUpdate,
   silentAfterSeconds,
-  type WhyFacts,
-} from './why-facts.ts'
+} from '../../../core/evidence/ha-protection.ts'
+import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
+import type { StartBlocker } from '../prediction/start-blockers.ts'
+import { type Reason, reason } from './reason.ts'
+import { findHaEntry, type GuestState, type HaStatusEntry, isPauseTask, type WhyFacts } from './why-facts.ts'
 import { explainLeavingMaintenance, explainNode, explainNoTarget } from './why-node.ts'
 
 /**
@@ -16,8 +20,25 @@ import { explainLeavingMaintenance, explainNode, explainNoTarget } from './why-n
  * is empty.
  */
 export function findReasons(facts: WhyFacts): Reason[] {
-  const mainReasons = explainCluster(facts) ?? explainHaState(facts) ?? explainNode(facts)
+  const ownReasons = explainCondition(facts)
+  const haReasons = explainCluster(facts) ?? explainHaState(facts) ?? (ownReasons.length > 0 ? [] : explainNode(facts))
+  const mainReasons = [...ownReasons, ...haReasons]
   return [...explainLostDisks(facts), ...mainReasons, ...listAdditionalReasons(facts, mainReasons)]
+}
+
+/** Explains a guest that has a process and does not work. HA takes it for running. */
+function explainCondition({ guest, lastTask }: WhyFacts): Reason[] {
+  if (!guest || guest.status === 'no-answer') return []
+
+  const condition = judgeGuest(guest)
+  const { status, node } = guest
+  if (condition === 'paused' && lastTask && isPauseTask(lastTask)) {
+    return [reason('paused-by', { type: lastTask.type, node: lastTask.node, user: lastTask.user })]
+  }
+  if (condition === 'paused' || condition === 'halted' || condition === 'start-failed' || condition === 'unfamiliar') {
+    return [reason(condition, { status })]
+  }
+  return guest.isSilent ? [reason('silent', { node })] : []
 }
 
 /** Proxmox shows a guest as running although it is blocked because a disk cannot be reached. */
@@ -39,13 +60,19 @@ function explainCluster(facts: WhyFacts): Reason[] | undefined {
   if (entry.state === 'deleting') return [reason('let-go')]
   if (entry.requestState === 'ignored') return [reason('ignored')]
 
-  return explainDisarmed(facts) ?? explainMissingManager(facts)
+  const ha = judgeHa(entries, listAbsentNodes(facts.nodes))
+  return explainDisarmed(facts) ?? explainMissingManager(facts, ha) ?? explainProtection(protectionOf(ha, sid), entry)
+}
+
+function explainProtection(protection: Protection, { node }: HaStatusEntry): Reason[] | undefined {
+  if (protection.verdict === 'unknown') return [reason('ha-unknown', { word: protection.reason.detail })]
+  return hasGap(protection, 'dead-lrm') ? [reason('dead-lrm', { node })] : undefined
 }
 
 function explainUnmanaged(facts: WhyFacts, { template, status, node }: GuestState): Reason {
   if (template) return reason('is-template')
   if (isOffline(facts, node)) return reason('node-offline', { node })
-  if (status === 'running') return reason('runs-unmanaged', { node })
+  if (status !== 'stopped') return reason('runs-unmanaged', { node })
   return explainStopped(facts, node)
 }
 
@@ -81,16 +108,18 @@ function explainDisarmed({ entries }: WhyFacts): Reason[] | undefined {
   return undefined
 }
 
-function explainMissingManager(facts: WhyFacts): Reason[] | undefined {
+function explainMissingManager(facts: WhyFacts, { manager }: HaVerdict): Reason[] | undefined {
   const master = facts.entries.find(({ type }) => type === 'master')
-  if (!master) {
+  if (!master || manager.verdict === 'missing') {
     const isQueued = findHaEntry(facts)?.state === 'queued'
     return isQueued ? [reason('queued'), reason('no-master')] : [reason('no-master')]
   }
 
   const seconds = secondsSinceManagerUpdate(facts.entries)
   if (seconds > silentAfterSeconds) return [reason('master-silent', { node: master.node, seconds })]
-  return undefined
+
+  // If all HA services have ended together, no timestamp is newer than the manager's.
+  return manager.verdict === 'silent' ? [reason('master-dead', { node: master.node })] : undefined
 }
 
 /** `entry.state` is the state that Proxmox shows to people, and `crmState` is the HA manager's internal one. */

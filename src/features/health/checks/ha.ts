@@ -4,9 +4,12 @@ import { diskContent, storagesFor } from '../../../cluster/guests/create/choose-
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { type Affinities, preferredNodes, toAffinities } from '../../../cluster/ha/affinity.ts'
+import { findUnknownReason, listGuestsWithGap } from '../../../cluster/ha/describe-protection.ts'
 import { findStartBlockers, type StartBlocker } from '../../../cluster/ha/prediction/start-blockers.ts'
 import { readStartFacts } from '../../../cluster/ha/prediction/start-facts.ts'
 import { receivingNodes } from '../../../cluster/ha/receiving-nodes.ts'
+import { judgeHa } from '../../../core/evidence/ha-protection.ts'
+import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import type { Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
 import { type Check, finding, type InspectedGuest, type Kind, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'
@@ -45,13 +48,61 @@ const pinned: Kind = {
   en: { says: 'HA may run {guest} only on {node}.', advice: 'Add another node to its rule: `/pve ha rules`' },
   es: { says: 'HA solo puede ejecutar {guest} en {node}.', advice: 'Agrega otro nodo a su regla: `/pve ha rules`' },
 }
+const noManager: Kind = {
+  id: 'ha-no-manager',
+  severity: 'warning',
+  opensIncident: true,
+  en: { says: 'HA has no working manager, so it recovers nothing.', advice: 'Details: `/pve ha status`' },
+  es: { says: 'HA no tiene un gestor que funcione, así que no recupera nada.', advice: 'Detalles: `/pve ha status`' },
+}
+const deadLrm: Kind = {
+  id: 'ha-dead-lrm',
+  severity: 'warning',
+  opensIncident: true,
+  en: { says: 'HA starts nothing on {node}: its HA service does not work.', advice: 'Details: `/pve ha status`' },
+  es: { says: 'HA no inicia nada en {node}: su servicio de HA no funciona.', advice: 'Detalles: `/pve ha status`' },
+}
+const disarmed: Kind = {
+  id: 'ha-disarmed',
+  severity: 'warning',
+  opensIncident: true,
+  en: { says: 'HA is disarmed, so it recovers nothing.', advice: 'Details: `/pve ha status`' },
+  es: { says: 'HA está desarmada, así que no recupera nada.', advice: 'Detalles: `/pve ha status`' },
+}
+const inError: Kind = {
+  id: 'ha-error',
+  severity: 'warning',
+  opensIncident: true,
+  en: { says: 'HA does nothing for {count} guests in the state "error".', advice: 'Details: `/pve ha status`' },
+  es: { says: 'HA no hace nada por {count} guests en el estado «error».', advice: 'Detalles: `/pve ha status`' },
+}
 
 const maxNamedNodes = 4
 
 export const ha: Check = {
   id: 'ha',
   title: { en: 'HA', es: 'HA' },
-  kinds: [localDisk, blocked, pinned],
+  kinds: [localDisk, blocked, pinned, noManager, deadLrm, disarmed, inError],
+  async checkCluster({ proxmox, cluster, resources, signal }) {
+    const verdict = judgeHa(await proxmox.haStatus({ signal }), listAbsentNodes(resources.nodes))
+    const results: Result[] = []
+
+    for (const [gap, kind] of [
+      ['no-manager', noManager],
+      ['disarmed', disarmed],
+      ['error', inError],
+    ] as const) {
+      const count = listGuestsWithGap(verdict, gap).length
+      if (count > 0) results.push(finding(kind, cluster, { count }))
+    }
+    for (const [node, lrm] of verdict.lrms) {
+      if (lrm.verdict === 'dead') results.push(finding(deadLrm, node, { node }))
+    }
+
+    const reason = findUnknownReason(verdict)
+    if (reason) results.push(unknown(reason.kind, cluster, reason.detail))
+    return results
+  },
   async checkGuests({ proxmox, resources, signal }, guests) {
     const managed = guests.filter(({ guest: { haState } }) => haState && !['ignored', 'disabled'].includes(haState))
     if (managed.length === 0 || resources.nodes.length < 2) return []
@@ -62,7 +113,7 @@ export const ha: Check = {
       signal,
     )
     const affinities = await readAffinities(proxmox)
-    const manager = await proxmox.managerStatus({ signal }).catch(() => undefined)
+    const manager = await proxmox.managerStatus({ signal })
     const receiving = receivingNodes({ nodes: resources.nodes, manager })
 
     return managed.flatMap((inspected) => {

@@ -10,7 +10,9 @@ import {
 } from '../../../cluster/nodes/logs/describe-verdict.ts'
 import { describeLogZone, describeMissingPrivilege, formatLogLines } from '../../../cluster/nodes/logs/show-log.ts'
 import { hasRebooted } from '../../../cluster/nodes/logs/verdict.ts'
+import type { StorageOutage } from '../../../cluster/storage/outages.ts'
 import type { Answer } from '../../../core/command.ts'
+import type { Reason } from '../../../core/evidence/observed.ts'
 import { type Bilingual, fill } from '../../../core/language.ts'
 import { commandButton, type Field } from '../../../core/message.ts'
 import { holds, type Role } from '../../../core/roles.ts'
@@ -30,6 +32,7 @@ const en = {
   askAgain: 'Ask again in 10 seconds.',
   inMaintenance: 'It is in maintenance: HA moves its guests to other nodes.',
   nobodyAffected: 'No guest is affected.',
+  notAllClear: 'Quorum cannot confirm that all is well with its guests.',
   allRunning: 'Nothing is wrong with its guests.',
   incident: 'Incident',
   lastBoot: 'Last boot',
@@ -55,6 +58,7 @@ const texts: Bilingual<typeof en> = {
     askAgain: 'Pregunta otra vez en 10 segundos.',
     inMaintenance: 'Está en mantenimiento: HA migra sus guests a otros nodos.',
     nobodyAffected: 'Ningún guest está afectado.',
+    notAllClear: 'Quorum no puede confirmar que sus guests estén bien.',
     allRunning: 'Sus guests están bien.',
     incident: 'Incidente',
     lastBoot: 'Último arranque',
@@ -71,7 +75,9 @@ const texts: Bilingual<typeof en> = {
 
 interface NodeFacts {
   name: string
-  site: HaSite & { manualPowerNodes: readonly string[] }
+  site: HaSite & { manualPowerNodes: readonly string[]; unread?: Reason }
+  /** Of a storage that its guests may use. */
+  outage?: StorageOutage | undefined
   /** The unresolved ones. */
   incidents: readonly Incident[]
   history: NodeHistory
@@ -87,14 +93,24 @@ interface Present {
   incidentFields: Field[]
 }
 
-export function explainNode({ name, site, incidents, history, role }: NodeFacts, reader: Reader): Answer {
+export function explainNode({ name, site, incidents, history, outage, role }: NodeFacts, reader: Reader): Answer {
   const say = texts[reader.language]
   const node = outlookNode(site, name)
   const guests = outlookGuestsOfNode(site, node, incidents)
   const { manualPowerNodes } = site
-  const outlook = describeOutlook({ node, guests, ...outlookCluster(site), manualPowerNodes }, reader)
+  const unread = site.unread ?? site.hidden?.[0]?.reason
+  const outlook = describeOutlook({ node, guests, ...outlookCluster(site), manualPowerNodes, unread }, reader)
+  if (outage) {
+    outlook.broken = `${outage.cause} ${outlook.broken}`.trim()
+    outlook.action =
+      outlook.action === reader.words.ha.outlook.nothingToDo ? outage.action : `${outage.action}\n${outlook.action}`
+  }
 
-  const sentences = [outlook.broken || (node.state === 'online' ? say.allRunning : say.nobodyAffected)]
+  let fallback = say.notAllClear
+  if (node.state === 'online' && isClear(outlook, reader)) fallback = say.allRunning
+  else if (node.state !== 'online' && !unread) fallback = say.nobodyAffected
+
+  const sentences = [outlook.broken || fallback]
   if (site.manager?.nodes[name] === 'maintenance') sentences.push(say.inMaintenance)
 
   const incidentFields = incidents
@@ -119,12 +135,15 @@ export function explainNode({ name, site, incidents, history, role }: NodeFacts,
   return { title, ...describeOffline(present, history, reader) }
 }
 
+const isClear = ({ broken, action }: Outlook, { words }: Reader): boolean =>
+  broken === '' && action === words.ha.outlook.nothingToDo
+
 function describeOnline(present: Present, { verdict, uptimeSeconds, isRecent }: Return, reader: Reader): Answer {
   const { node, outlook, guestsText, incidentFields } = present
   const say = texts[reader.language]
   const verdictText = [`${summarizeVerdict(verdict, reader)}.`, ...listVerdictDetails(verdict, reader)].join(' ')
   const basis = describeBasis(verdict, reader)
-  const guestsState = outlook.broken === '' ? 'ok' : 'warning'
+  const guestsState = isClear(outlook, reader) ? 'ok' : 'warning'
 
   if (!isRecent) {
     const bootedAt = moment(verdict.bootedAtSeconds * 1000, reader)

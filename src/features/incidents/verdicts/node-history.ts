@@ -5,6 +5,7 @@ import { type Departure, findDeparture, readSurvivorLogs } from '../../../cluste
 import { hasRebooted, type Verdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { Services } from '../../../core/command.ts'
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import type { Node, Proxmox } from '../../../proxmox/port.ts'
 import type { Incident, IncidentVerdict } from '../incidents.ts'
 
@@ -39,9 +40,12 @@ export async function readNodeHistory(
   const sources = { proxmox, members, trail: services.trail, options: { signal, timeoutMs } }
   if (hasLeftCluster({ status })) return readDeparture(sources, node)
 
-  const [reading, incidents] = await Promise.all([
+  const [reading, incidents = []] = await Promise.all([
     readVerdict(sources, node),
-    services.incidents.list({ cluster: proxmox.cluster, most: 50 }).catch(() => []),
+    bestEffort(
+      services.incidents.list({ cluster: proxmox.cluster, most: 50 }),
+      'The verdict on the last boot stays true.',
+    ),
   ])
   if (reading.outcome === 'no-answer') return { state: 'silent' }
 

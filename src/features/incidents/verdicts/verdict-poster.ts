@@ -3,6 +3,7 @@ import type { Verdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { AuditTrail } from '../../../core/audit.ts'
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { bestEffort, observe } from '../../../core/evidence/observed.ts'
 import { repeat } from '../../../core/repeat.ts'
 import type { ClusterMember, Proxmox } from '../../../proxmox/port.ts'
 import type { EventLog } from '../../watch/event-log.ts'
@@ -94,7 +95,11 @@ export class VerdictPoster {
     // The watcher may not have run yet, so events can get either clock.
     return store.readVerdictStart(proxmox.cluster, async () => {
       const ownSeconds = Math.floor(incidentNow() / 1000)
-      return Math.min(ownSeconds, await proxmox.nodeTime('localhost', { signal }).catch(() => ownSeconds))
+      const nodeSeconds = await bestEffort(
+        proxmox.nodeTime('localhost', { signal }),
+        'It only sets when verdicts begin.',
+      )
+      return Math.min(ownSeconds, nodeSeconds ?? ownSeconds)
     })
   }
 
@@ -164,8 +169,8 @@ export class VerdictPoster {
 
   /** A node without quorum calls itself online, so nobody counts as back then. A cluster that does not answer has its own incident. */
   async #readMembers(): Promise<ClusterMember[]> {
-    const status = await this.#options.proxmox.clusterStatus({ signal: this.#stop.signal }).catch(() => undefined)
-    return status === undefined || status.cluster?.quorate === false ? [] : status.members
+    const status = await observe(this.#options.proxmox.clusterStatus({ signal: this.#stop.signal }))
+    return !status.isKnown || status.value.cluster?.quorate === false ? [] : status.value.members
   }
 
   /** After a crash between storing and posting, `IncidentUpdater` posts what was not shown. */

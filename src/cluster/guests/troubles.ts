@@ -1,0 +1,25 @@
+/** Finds the guests that Proxmox may call running although they do not work, in the same way for every card. */
+import { type GuestCondition, judgeGuest } from '../../core/evidence/guest-condition.ts'
+import type { Guest } from '../../proxmox/port.ts'
+
+const brokenConditions: readonly GuestCondition[] = ['frozen', 'halted', 'start-failed', 'storage-unavailable']
+
+export const isBroken = (condition: GuestCondition): boolean => brokenConditions.includes(condition)
+
+type Judged = Pick<Guest, 'status' | 'openStart' | 'lock'>
+
+/** Whether somebody should look at it. A backup or a migration holds a lock while it pauses a VM, and resumes it by itself. */
+export function isTroubled(guest: Judged): boolean {
+  const condition = judgeGuest(guest)
+  if (condition === 'paused') return guest.lock === undefined
+  return isBroken(condition) || condition === 'unfamiliar'
+}
+
+/**
+ * Joins a row of the cluster's list with that of its node's list, which is missing if the node did not answer. The node's list is
+ * newer, but calls every process `running`; only the cluster's list has QEMU's word.
+ */
+export function withLiveStatus(guest: Guest, live: Pick<Guest, 'status'> | undefined): Guest {
+  const hasQemuWord = guest.status !== 'stopped' && guest.status !== 'unknown'
+  return live?.status === 'running' && hasQemuWord ? guest : { ...guest, status: live?.status ?? 'unknown' }
+}

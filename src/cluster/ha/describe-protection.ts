@@ -1,0 +1,73 @@
+/** Words the faults of HA that Proxmox's list of states does not show, for the cards that sum up a cluster or a node. */
+import { type HaGap, type HaVerdict, hasGap } from '../../core/evidence/ha-protection.ts'
+import { describeReason, type Reason } from '../../core/evidence/observed.ts'
+import { type Bilingual, fill, type Language, type Values } from '../../core/language.ts'
+
+export interface HaFault {
+  /** A part of a title. */
+  summary: string
+  text: string
+}
+
+const texts: Bilingual<Record<'no-manager' | 'dead-lrm' | 'frozen' | 'not-found' | 'unknown', HaFault>> = {
+  en: {
+    'no-manager': {
+      summary: 'HA has no manager',
+      text: 'Without a manager, HA recovers nothing. If that lasts over a minute, check the services pve-ha-crm and watchdog-mux on the nodes.',
+    },
+    'dead-lrm': {
+      summary: 'HA starts nothing on {nodes}',
+      text: 'The service pve-ha-lrm does not work on {nodes}, so HA starts nothing there.',
+    },
+    frozen: { summary: '{count} guests in HA state "freeze"', text: 'HA recovers no guest in the state "freeze".' },
+    'not-found': { summary: '{count} guests of HA not found', text: 'HA manages a guest that no longer exists.' },
+    unknown: { summary: 'state of HA unknown', text: 'Whether HA protects its guests is unknown: {reason}' },
+  },
+  es: {
+    'no-manager': {
+      summary: 'HA no tiene gestor',
+      text: 'Sin gestor, HA no recupera nada. Si dura más de un minuto, revisa los servicios pve-ha-crm y watchdog-mux en los nodos.',
+    },
+    'dead-lrm': {
+      summary: 'HA no inicia nada en {nodes}',
+      text: 'El servicio pve-ha-lrm no funciona en {nodes}, así que HA no inicia nada ahí.',
+    },
+    frozen: {
+      summary: '{count} guests en el estado de HA «freeze»',
+      text: 'HA no recupera ningún guest en el estado «freeze».',
+    },
+    'not-found': { summary: 'HA no encuentra {count} guests', text: 'HA administra un guest que ya no existe.' },
+    unknown: { summary: 'estado de HA desconocido', text: 'No se sabe si HA protege a sus guests: {reason}' },
+  },
+}
+
+export const listGuestsWithGap = ({ guests }: HaVerdict, gap: HaGap): string[] =>
+  [...guests].filter(([, protection]) => hasGap(protection, gap)).map(([sid]) => sid)
+
+export const findUnknownReason = ({ guests, manager, lrms }: HaVerdict): Reason | undefined =>
+  [...guests.values(), manager, ...lrms.values()].find((part) => part.verdict === 'unknown')?.reason
+
+export function listHaFaults(ha: HaVerdict, language: Language): HaFault[] {
+  // A node without quorum has only outdated timestamps.
+  if (listGuestsWithGap(ha, 'no-quorum').length > 0) return []
+
+  const faults: HaFault[] = []
+  const add = (key: keyof typeof texts.en, values: Values = {}) => {
+    const { summary, text } = texts[language][key]
+    faults.push({ summary: fill(summary, values), text: fill(text, values) })
+  }
+
+  if (ha.manager.verdict === 'missing') add('no-manager')
+
+  const deadNodes = [...ha.lrms].filter(([, { verdict }]) => verdict === 'dead').map(([node]) => node)
+  if (deadNodes.length > 0) add('dead-lrm', { nodes: deadNodes.join(', ') })
+
+  const reason = findUnknownReason(ha)
+  if (reason) add('unknown', { reason: describeReason(reason, language) })
+
+  for (const gap of ['frozen', 'not-found'] as const) {
+    const count = listGuestsWithGap(ha, gap).length
+    if (count > 0) add(gap, { count })
+  }
+  return faults
+}

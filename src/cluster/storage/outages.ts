@@ -1,0 +1,81 @@
+/**
+ * Finds storages that serve no data. Their guests wait for their disks, while Proxmox and HA go on calling them running. The
+ * cluster's list does not say which guests those are, so a card about many guests names the storage.
+ */
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import type { CallOptions, Resources } from '../../proxmox/port.ts'
+import { listProblems } from '../ceph/problems.ts'
+import { type CephReader, type CephReading, isCephType, readCeph } from '../ceph/read.ts'
+import { judgeRedundancy } from '../ceph/redundancy.ts'
+
+export interface StorageOutage {
+  state: 'failed' | 'warning'
+  /** A part of a title. */
+  summary: string
+  cause: string
+  /** What to do, with its command. */
+  action: string
+}
+
+const en = {
+  ceph: 'Ceph is unavailable',
+  cephUnknown: 'state of Ceph unknown',
+  storage: 'storage {storages} cannot be read',
+  cause: 'Storage {storages} cannot be read on {nodes}. Guests with disks on it may hang.',
+}
+
+const texts: Bilingual<typeof en> = {
+  en,
+  es: {
+    ceph: 'Ceph no está disponible',
+    cephUnknown: 'estado de Ceph desconocido',
+    storage: 'el almacenamiento {storages} no se puede leer',
+    cause: 'El almacenamiento {storages} no se puede leer en {nodes}. Los guests con discos en él pueden bloquearse.',
+  },
+}
+
+export function findCephOutage(reading: CephReading, language: Language): StorageOutage | undefined {
+  const servesData = reading.state === 'running' && judgeRedundancy(reading.status) !== 'unavailable'
+  const [problem] = listProblems(reading, language)
+  if (servesData || !problem) return undefined
+
+  const { cause, next } = problem
+  const action = `${next}\n\`/pve ceph status\``
+  if (reading.state === 'unreadable') return { state: 'warning', summary: texts[language].cephUnknown, cause, action }
+  return { state: 'failed', summary: texts[language].ceph, cause, action }
+}
+
+/** Looks at the storages for guests' disks on the nodes where one of these guests has a process. Ceph takes one request. */
+export async function readStorageOutage(
+  proxmox: CephReader,
+  { nodes, guests, storages }: Resources,
+  language: Language,
+  options: CallOptions,
+): Promise<StorageOutage | undefined> {
+  const busyNodes = new Set(guests.filter(({ status }) => status !== 'stopped').map(({ node }) => node))
+  const nodeNames = listUpNodes(nodes).filter((name) => busyNodes.has(name))
+  const diskStorages = storages.filter(
+    ({ node, content }) => nodeNames.includes(node) && (content.includes('images') || content.includes('rootdir')),
+  )
+
+  if (diskStorages.some(isCephType)) {
+    const outage = findCephOutage(await readCeph(proxmox, options), language)
+    if (outage) return outage
+  }
+
+  const lost = diskStorages.filter(({ status }) => status !== 'available')
+  const [first] = lost
+  if (!first) return undefined
+
+  const list = (key: 'storage' | 'node') => [...new Set(lost.map((row) => row[key]))].join(', ')
+  const values = { storages: list('storage'), nodes: list('node') }
+  return {
+    state: 'warning',
+    summary: fill(texts[language].storage, values),
+    cause: fill(texts[language].cause, values),
+    action: `\`/pve storage show ${first.storage}\``,
+  }
+}
+
+export const describeOutage = ({ cause, action }: StorageOutage): string => `${cause} ${action}`

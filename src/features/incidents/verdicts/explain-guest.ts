@@ -1,0 +1,257 @@
+/** The answer to `why GUEST`: what is the matter with it, what happens next, and what to do. */
+
+import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
+import { guestTitle } from '../../../cluster/guests/guest.ts'
+import type { WithWords } from '../../../cluster/guests/guest-command.ts'
+import { findManaged, type HaSite, judgeSite, readHa, sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { withKnownNames } from '../../../cluster/guests/known-names.ts'
+import {
+  describeOutlook,
+  describeUnread,
+  type OutlookNode,
+  outlookFields,
+} from '../../../cluster/ha/prediction/outlook.ts'
+import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
+import { findReasons } from '../../../cluster/ha/why/why.ts'
+import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
+import { describeOutage, findCephOutage } from '../../../cluster/storage/outages.ts'
+import type { Who } from '../../../core/audit.ts'
+import type { Answer } from '../../../core/command.ts'
+import { type GuestCondition, isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
+import { bestEffort, observe, type Reason } from '../../../core/evidence/observed.ts'
+import { findGuest } from '../../../core/guests/find.ts'
+import { type Bilingual, fill } from '../../../core/language.ts'
+import { commandButton, type Field, type State } from '../../../core/message.ts'
+import type { Guest } from '../../../proxmox/port.ts'
+import { createReader, type Reader } from '../cards/incident-lines.ts'
+import { explainFault } from '../faults/explain-fault.ts'
+import type { Incident } from '../incidents.ts'
+import { outlookCluster, outlookGuest, outlookNode, startChancesIn } from '../outlook-facts.ts'
+
+/** Nobody has to care about these reasons. */
+const normalReasons: readonly ReasonCode[] = [
+  'runs-as-wanted',
+  'on-favourite',
+  'follows',
+  'off-as-wanted',
+  'off-disabled',
+  'runs-unmanaged',
+  'off-unmanaged',
+  'stopped-by',
+  'never-started',
+  'is-template',
+]
+
+/** These are a problem even if Proxmox lists the guest as running. */
+const severeReasons: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error', 'gave-up', 'wrong-node']
+
+/** The text of these reasons names the next step itself. */
+const reasonsWithNextStep: readonly ReasonCode[] = ['disk-lost', 'disarmed', 'template', 'is-template', 'clearing']
+
+const en = {
+  running: '{guest} is running on {node}',
+  notRunning: '{guest} is not running',
+  notWorking: '{guest} does not work: {state}',
+  diskLost: '{guest} cannot reach its disk on {node}',
+  paused: '{guest} is paused on {node}',
+  busy: '{guest} on {node}: {state}',
+  unread: 'Some details could not be read.',
+  isTemplate: '{guest} is a template',
+  unclear: '{guest}: state unknown',
+  noAnswer: 'Its node {node} does not answer.',
+  ifFailed: 'If {node} has failed: {next}',
+  askAgain: 'Ask again in 10 seconds.',
+  also: 'Also',
+  unknown: 'The reason is unknown: neither HA nor its last tasks say anything about it. See: vm show {vmid}',
+  isSlow: 'Slow? Show its load',
+}
+
+const texts: Bilingual<typeof en> = {
+  en,
+  es: {
+    running: '{guest} está en ejecución en {node}',
+    notRunning: '{guest} no está en ejecución',
+    notWorking: '{guest} no funciona: {state}',
+    diskLost: '{guest} no llega a su disco en {node}',
+    paused: '{guest} está en pausa en {node}',
+    busy: '{guest} en {node}: {state}',
+    unread: 'No se pudieron leer algunos detalles.',
+    isTemplate: '{guest} es una plantilla',
+    unclear: '{guest}: estado desconocido',
+    noAnswer: 'Su nodo {node} no responde.',
+    ifFailed: 'Si {node} falló: {next}',
+    askAgain: 'Pregunta otra vez en 10 segundos.',
+    also: 'Además',
+    unknown: 'El motivo es desconocido: ni HA ni sus últimas tareas dicen nada. Mira: vm show {vmid}',
+    isSlow: '¿Hay lentitud? Ver su carga',
+  },
+}
+
+type Context = Pick<WithWords<never>, 'proxmox' | 'cluster' | 'services' | 'asker' | 'signal'>
+
+interface Site extends HaSite {
+  manualPowerNodes: readonly string[]
+  /** The unresolved ones. */
+  incidents: readonly Incident[]
+  /** Why the incidents could not be read. Only they know which stopped guests should be running. */
+  unread?: Reason
+}
+
+export async function readWhySite({ proxmox, cluster, services, signal }: Context): Promise<Site> {
+  const [ha, manualPowerNodes, incidents] = await Promise.all([
+    readHa(proxmox, signal),
+    services.drills.listManualPowerNodes(cluster),
+    observe(services.incidents.list({ cluster, live: true, most: 50 })),
+  ])
+  const site = { ...ha, guests: [...(await withKnownNames(ha.guests, services, cluster))], manualPowerNodes }
+  return incidents.isKnown
+    ? { ...site, incidents: incidents.value }
+    : { ...site, incidents: [], unread: incidents.reason }
+}
+
+/** @throws Refused as `findGuest` */
+export async function explainGuest(context: Context, site: Site, given: string): Promise<Answer> {
+  const { proxmox, cluster, services, asker, signal } = context
+  const reader = createReader(services.words, services.access, asker)
+
+  const subject = findSubject(site, given.trim().toLowerCase(), cluster)
+  const explainError = (error: string) => findErrorSentence(reader.words.errors, services.explainLine(error)?.code)
+  const facts = await readWhyFacts(proxmox, site, subject, { signal, explainError })
+
+  const status = facts.guest?.status
+  const known = { guest: subject.guest, status, storages: site.storages, incidents: site.incidents }
+  const fault = await explainFault(proxmox, known, reader, { signal })
+  if (fault) return fault
+
+  const { lastTask } = facts
+  if (lastTask?.tokenid !== undefined && (status === 'stopped' || status === 'paused')) {
+    const who = await findRequester(lastTask.upid ?? '', context)
+    if (who) facts.lastTask = { ...lastTask, user: who.person ?? reader.nameOf(who.identity) }
+  }
+  return describeGuest(site, subject, facts, reader)
+}
+
+const maxAuditEntries = 2000
+
+/** A task of Quorum runs under its token. The audit trail has the person who asked for it. */
+async function findRequester(upid: string, { services, cluster }: Context): Promise<Who | undefined> {
+  const recent = await bestEffort(services.trail.since(0, maxAuditEntries), "The token's user is named instead.")
+  return recent?.records.find((record) => record.cluster === cluster && record.upids?.includes(upid))?.who
+}
+
+/** The sentence of an error, unless it has places whose values are not known here. */
+function findErrorSentence(errors: object, code = ''): string | undefined {
+  const says = (errors as Record<string, { says: string }>)[code]?.says
+  return says === undefined || /\{\w+\}/.test(says) ? undefined : says
+}
+
+type Subject = Omit<ReturnType<typeof findManaged>, 'resource'>
+
+/** HA may still manage a guest that no longer exists; `guest` is then absent. */
+function findSubject(site: HaSite, given: string, cluster: string): Subject {
+  const isManaged = site.managed.some(({ sid }) => sid === given || String(vmidOfSid(sid)) === given)
+  if (isManaged) return findManaged(site, given, cluster)
+
+  const guest = findGuest(site.guests, given, cluster)
+  return { sid: sidOf(guest), vmid: guest.vmid, name: guest.name, title: guestTitle(guest), guest }
+}
+
+function describeGuest(site: Site, { vmid, title, guest: listed }: Subject, facts: WhyFacts, reader: Reader): Answer {
+  const { words, language } = reader
+  const say = texts[language]
+  const reasons = findReasons(facts).map(({ code, values, raw }) => {
+    const sentence = fill(words.ha.reasons[code], { ...values, vmid }).trim()
+    return { code, text: raw ? `${sentence}\n${raw}` : sentence }
+  })
+  const [mainReason, ...otherReasons] = reasons
+  const text = mainReason?.text ?? fill(say.unknown, { vmid })
+  const toField = (reason: { text: string }): Field => ({ name: say.also, value: reason.text })
+  const otherFields = otherReasons.map(toField)
+  if (!listed || !facts.guest) return { title, state: 'failed', text, fields: otherFields }
+
+  const { status, isSilent } = facts.guest
+  const isUnclear = status === 'no-answer' || (isSilent && isWorking(listed))
+  const guest: Guest = { ...listed, status: isUnclear ? 'unknown' : (status as Guest['status']) }
+  const node = outlookNode(site, guest.node)
+  const values = { guest: title, node: node.name, state: describeCondition(guest, words) }
+  const unread = facts.unread ?? site.unread
+  const predict = (assumedNode: OutlookNode) => {
+    const guests = [{ ...outlookGuest(site, guest, judgeSite(site)), ...startChancesIn(site.incidents, facts.sid) }]
+    const { manualPowerNodes } = site
+    return describeOutlook({ node: assumedNode, guests, ...outlookCluster(site), manualPowerNodes, unread }, reader)
+  }
+
+  // The node is still listed as online, so it may have failed a moment ago.
+  if (status === 'no-answer') {
+    const next = fill(say.ifFailed, { node: node.name, next: predict({ ...node, state: 'offline' }).next })
+    const fields = outlookFields({ broken: '', next, action: say.askAgain, commands: [`why ${vmid}`] }, words)
+    return { title: fill(say.unclear, values), state: 'warning', text: fill(say.noAnswer, values), fields }
+  }
+
+  const outlook = predict(node)
+  const isDown = outlook.broken !== ''
+  const titleKey = chooseTitle(guest, node, { isDown, hasLostDisk: mainReason?.code === 'disk-lost' })
+
+  // Nothing else helps a guest before its Ceph is back.
+  const outage = facts.ceph && !guest.template ? findCephOutage(facts.ceph, language) : undefined
+  if (outage?.state === 'failed') {
+    const ownFields = reasons.filter(({ code }) => code !== 'disk-lost' && !normalReasons.includes(code)).map(toField)
+    return {
+      title: fill(say.notWorking, { ...values, state: outage.summary }),
+      state: 'failed',
+      text: outage.cause,
+      fields: [{ name: words.ha.outlook.labels.action, value: outage.action }, ...ownFields],
+    }
+  }
+
+  const hasAdvice = outlook.action !== words.ha.outlook.nothingToDo
+  if (outage) otherFields.push({ name: 'Ceph', value: describeOutage(outage), tone: 'unknown' })
+  if (unread && outlook.next !== '')
+    otherFields.push(toField({ text: `${say.unread} ${describeUnread(unread, words)}` }))
+
+  const hasNextStep =
+    (mainReason !== undefined && reasonsWithNextStep.includes(mainReason.code)) || (outage && !hasAdvice)
+  const card: Answer = {
+    title: fill(say[titleKey], values),
+    state: rateReason(mainReason?.code, { isDown }),
+    text,
+    fields: hasNextStep ? otherFields : [...outlookFields(outlook, words), ...otherFields],
+  }
+  if (card.state === 'info' && !isDown && (hasAdvice || outage)) card.state = 'warning'
+  if (card.state === 'info' && titleKey === 'running') card.actions = [commandButton(`top ${vmid}`, say.isSlow)]
+  return card
+}
+
+function chooseTitle(
+  guest: Guest,
+  node: OutlookNode,
+  { isDown, hasLostDisk }: { isDown: boolean; hasLostDisk: boolean },
+): keyof typeof en {
+  if (guest.template) return 'isTemplate'
+  // A node without a network can go on running its guests.
+  if (node.state !== 'online') return isDown && !node.isOff ? 'unclear' : 'notRunning'
+
+  const condition = judgeGuest({ ...guest, isStorageUnavailable: hasLostDisk })
+  return titleByCondition[condition]
+}
+
+const titleByCondition: Record<GuestCondition, keyof typeof en> = {
+  works: 'running',
+  stopped: 'notRunning',
+  paused: 'paused',
+  frozen: 'notWorking',
+  halted: 'notWorking',
+  'start-failed': 'notWorking',
+  'storage-unavailable': 'diskLost',
+  starting: 'busy',
+  busy: 'busy',
+  unfamiliar: 'unclear',
+  unknown: 'unclear',
+}
+
+function rateReason(reason: ReasonCode | undefined, { isDown }: { isDown: boolean }): State {
+  if (reason === undefined) return isDown ? 'failed' : 'info'
+  if (normalReasons.includes(reason)) return 'info'
+  if (reason === 'paused' || reason === 'paused-by') return 'warning'
+  return isDown || severeReasons.includes(reason) ? 'failed' : 'warning'
+}
