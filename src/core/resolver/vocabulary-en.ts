@@ -171,6 +171,8 @@ export const english: Vocabulary = {
       no response, not listening, no network, no internet, locked, yellow, degraded, io-error, io error,
       out of memory, oom`,
     down: 'down, offline, dead, died, dies, die, went down, goes down, gone, disappeared, missing, lost, lose, losing, power went out, power outage, power cut, blackout',
+    survive: `survive, survives, tolerate, withstand, can we lose, could we lose, can i lose, can the cluster lose,
+      afford to lose, afford losing`,
     fence: 'fence, fenced, fencing, self-fenced',
     failed: 'failed, fail, failing, error, errored',
     stopped: 'stopped, powered off, turned off, switched off',

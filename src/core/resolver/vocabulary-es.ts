@@ -194,6 +194,8 @@ export const spanish: Vocabulary = {
       sin memoria, se quedo sin memoria`,
     down: `caido, caida, se cayo, cayo, se cae, cae, muerto, muerta, murio, se murio, muere, fuera de linea, abajo, perdimos,
       perder, perdido, desaparecio, se fue la luz, apagon, corte de luz`,
+    survive: `sobrevivir, sobrevive, sobrevivimos, sobreviviremos, sobreviviriamos, sobrevivira, aguantar, aguanta, aguantamos,
+      soportamos, toleramos, podemos perder, podriamos perder, puedo perder, puede perder`,
     failed: 'fallo, falla, fallando, fallaron, fallido, fallida, errores',
     stopped: 'apagada, apagado, apagadas, apagados, detenida, detenido, detenidas, detenidos, parada, parado, paradas',
     running: `corriendo, corre, corren, prendida, prendido, prendidas, prendidos, encendida, encendido,
