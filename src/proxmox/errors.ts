@@ -58,8 +58,7 @@ export class PveError extends CallFailed implements Refusal {
     this.reason = reason
     this.text = text
     this.fields = fields
-    this.mayHaveTakenEffect =
-      call.method !== 'GET' && mayHaveArrivedStatuses.has(status) && !notForwardedPattern.test(reason)
+    this.mayHaveTakenEffect = call.method !== 'GET' && mayHaveArrivedWith(status) && !notForwardedPattern.test(reason)
   }
 
   /** The node that answered had no answer from the node that the call is about (AnyEvent::HTTP's status 595 to 599). */
@@ -78,11 +77,15 @@ export class PveError extends CallFailed implements Refusal {
   }
 }
 
+/** A reverse proxy sends these in place of the node's answer (RFC 9110, 15.6). Those from 520 to 530 are Cloudflare's. */
+export const isGatewayStatus = (status: number): boolean =>
+  (status >= 502 && status <= 504) || (status >= 520 && status <= 530)
+
 /**
- * With these the call may have reached the responsible node. 502 to 504 are from gateways: some send 503 when a connection
- * breaks after the request. 595 is not here: the node could not be connected to.
+ * With these the call may have reached the responsible node: some gateways even send 503 when a connection breaks after the
+ * request. 595 is not here: the node could not be connected to.
  */
-const mayHaveArrivedStatuses = new Set([502, 503, 504, 596, 597, 598, 599])
+const mayHaveArrivedWith = (status: number): boolean => isGatewayStatus(status) || (status >= 596 && status <= 599)
 /** The first node did not trust the certificate of the second one and sent it nothing. */
 const notForwardedPattern = /certificate verify failed/
 

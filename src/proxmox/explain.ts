@@ -6,6 +6,7 @@ import {
   CertificateMismatch,
   CertificateUntrusted,
   InvalidName,
+  isGatewayStatus,
   OutcomeUnknown,
   PveError,
   TfaRequired,
@@ -60,9 +61,6 @@ function explainCertificate(error: CertificateMismatch | CertificateUntrusted): 
   return new Refused(code, values, { raw: error.message, cause: error })
 }
 
-/** A reverse proxy answers with these when it cannot reach the node. */
-const gatewayStatuses = [502, 503, 504]
-
 const isCephTimeout = ({ path, text }: PveError): boolean =>
   /^\/(?:cluster|nodes\/[^/]+)\/ceph\//.test(path) && text.endsWith('got timeout')
 
@@ -75,7 +73,7 @@ function findOutageCode(error: PveError): string | undefined {
   // A read may be repeated after the monitors' election. A write may have arrived, so it is refused.
   if (isCephTimeout(error)) return error.method === 'GET' ? 'pve-ceph-no-answer' : undefined
   if (error.nodeUnreachable) return 'node-unreachable'
-  if (gatewayStatuses.includes(error.status)) return 'proxmox-unreachable'
+  if (isGatewayStatus(error.status)) return 'proxmox-unreachable'
   return undefined
 }
 

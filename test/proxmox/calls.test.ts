@@ -265,7 +265,10 @@ describe('an answer', () => {
     pve.answer((_, response) => void response.writeHead(status, text, { 'content-type': 'text/html' }).end('<html>'))
     expect(await failureOf(writer.guestPower(guest, 'start'))).toMatchObject({ status, mayHaveTakenEffect: true, text })
     const failedRead = await failureOf(writer.version())
-    expect(failedRead).toMatchObject({ status, mayHaveTakenEffect: false })
+    expect(failedRead).toMatchObject({
+      code: 'proxmox-unreachable',
+      message: expect.stringContaining(`HTTP ${status}`),
+    })
     // Jobs retry what is unavailable.
     expect(explain(failedRead, { cluster: 'main', user: 'quorum@pve!bot' })).toBeInstanceOf(Unavailable)
   })

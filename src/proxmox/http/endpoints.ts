@@ -7,6 +7,8 @@ import type { CallOptions } from '../port.ts'
 export interface Preference extends Pick<CallOptions, 'prefer' | 'avoid'> {
   /** The origin to ask, and no other. */
   only?: string
+  /** The node to ask, and no other. It has no effect while none of the endpoints is known to be that node's. */
+  onlyNode?: string
 }
 
 const defaultPort = '8006'
@@ -73,7 +75,11 @@ export class Endpoints {
   order(preference: Preference = {}): string[] {
     if (preference.only !== undefined) return [preference.only]
 
-    const ranked = this.origins.map((origin) => ({ origin, drawbacks: this.#listDrawbacks(origin, preference) }))
+    const { onlyNode } = preference
+    const ownOrigins = onlyNode === undefined ? [] : this.origins.filter((origin) => this.#belongsTo(origin, onlyNode))
+    const candidates = ownOrigins.length > 0 ? ownOrigins : this.origins
+
+    const ranked = candidates.map((origin) => ({ origin, drawbacks: this.#listDrawbacks(origin, preference) }))
     ranked.sort((a, b) => compareDrawbacks(a.drawbacks, b.drawbacks))
     return ranked.map(({ origin }) => origin)
   }

@@ -2,6 +2,7 @@ import type { X509Certificate } from 'node:crypto'
 import { Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import { buildConnector } from 'undici'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../errors.ts'
 
 /** How the certificates of a cluster are verified. Without settings: by the authorities of the system, as for web sites. */
@@ -71,8 +72,8 @@ export function memberConnector(trust: TlsTrust, connectTimeoutMs: number): buil
     connector(options, async (...first) => {
       const cause = first[0]?.cause
       const isRefused = cause instanceof CertificateMismatch || cause instanceof CertificateUntrusted
-      const fingerprints = isRefused ? await readMemberFingerprints().catch(() => []) : []
-      const pins = fingerprints.filter(isFingerprint)
+      const fingerprints = isRefused ? await bestEffort(readMemberFingerprints(), 'the certificate stays refused') : []
+      const pins = (fingerprints ?? []).filter(isFingerprint)
       if (pins.length === 0) return callback(...first)
 
       const asMember = trustingConnector({ fingerprints: pins }, connectTimeoutMs)

@@ -6,6 +6,7 @@ import {
   type Call,
   CertificateMismatch,
   CertificateUntrusted,
+  isGatewayStatus,
   OutcomeUnknown,
   Unreachable,
 } from '../errors.ts'
@@ -85,9 +86,19 @@ export function createTransport(settings: TransportOptions): Transport {
       const attemptDeadline = mayShorten ? shortenDeadline(deadline) : deadline
       try {
         const answer = await attempt(outgoing, endpoint, attemptDeadline)
+        if (isGatewayStatus(answer.status)) {
+          endpoints.failed(endpoint)
+          // The gateway may have passed a write on, so no other endpoint gets it.
+          if (!outgoing.repeatable) return answer
+
+          attempts.push({ endpoint, cause: new Error(`HTTP ${answer.status} from a gateway`) })
+          continue
+        }
+
         // An endpoint that the caller insisted on does not become the first choice for others.
-        if (preference?.only === undefined) endpoints.answered(endpoint)
-        else endpoints.reached(endpoint)
+        const isInsistedOn = preference?.only !== undefined || preference?.onlyNode !== undefined
+        if (isInsistedOn) endpoints.reached(endpoint)
+        else endpoints.answered(endpoint)
         return answer
       } catch (error) {
         const { sent, cause } = unwrapFailure(error)
