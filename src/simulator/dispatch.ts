@@ -6,7 +6,7 @@ import { badParams, forbidden, PveFault } from './fault.ts'
 import { inHashOrder } from './hash-order.ts'
 import { authenticate, type Credentials, tokenFrom } from './login.ts'
 import type { SimCluster, SimNode } from './model.ts'
-import { clusterNodes, nodeByName, reaches, viewOf } from './model.ts'
+import { clusterNodes, lacksProxy, nodeByName, reaches, viewOf } from './model.ts'
 import { type Auth, authoriseEndpoint } from './permissions.ts'
 import { type Method, makeContext, type Reply, type Routes } from './router.ts'
 import type { EndpointFacts, PveSchema } from './schema/facts.ts'
@@ -110,7 +110,7 @@ async function findTargetNode(
 
   const node = clusterNodes(sim, entry).find((member) => member.name === name)
   if (!node) throw await notAMemberFault(sim, entry, name)
-  if (!reaches(entry, node) || node.isProxyStarting) throw await unreachableFault(sim, entry, node)
+  if (!reaches(entry, node) || lacksProxy(node)) throw await unreachableFault(sim, entry, node)
   if (node.lacksCertificate) throw untrustedFault()
   return node
 }
@@ -134,10 +134,10 @@ const untrustedFault = () => new PveFault(596, 'error:0A000086:SSL routines::cer
 const isNodeName = (name: string) => /^[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?$/.test(name)
 
 async function unreachableFault(sim: SimCluster, entry: SimNode, node: SimNode): Promise<PveFault> {
-  const isPortClosed = node.offBy === 'shutdown' || node.isProxyStarting
-  if (isPortClosed && entry.network === 'up' && node.network === 'up') {
-    return new PveFault(595, 'Connection refused', { bare: true })
-  }
-  await sim.clock.pause(3)
+  const isConnected = entry.network === 'up' && node.network === 'up'
+  if (isConnected && lacksProxy(node)) return new PveFault(595, 'Connection refused', { bare: true })
+
+  const isKnownToBeOff = isConnected && node.offBy === 'shutdown'
+  if (!isKnownToBeOff) await sim.clock.pause(3)
   return new PveFault(595, 'No route to host', { bare: true })
 }

@@ -105,12 +105,14 @@ export interface SimNode {
   ip: string
   domain: string
   power: Power
-  /** After a shutdown connections are refused; after a power cut they time out. */
+  /** Only after a shutdown has it signed off from the others. */
   offBy?: 'shutdown' | 'cut'
   /** Nothing switches it on, as with a broken power supply. */
   staysOff?: boolean
   /** The system runs, and pveproxy does not listen yet. */
   isProxyStarting?: boolean
+  /** The system still runs, and pveproxy has ended. */
+  isProxyStopped?: boolean
   network: 'up' | 'cut'
   /** Set while the network is cut because the node's card hangs. */
   cardHangsSince?: number
@@ -215,6 +217,8 @@ export interface SimCluster {
   listeners: Set<(event: SimEvent) => void>
   /** As in Proxmox, a node that boots has no API until it has quorum, for 84 seconds at most. */
   proxyAwaitsQuorum?: boolean
+  /** For how long a node that shuts down stays on without its API. Real ones did for 7 to 9 seconds. */
+  secondsOnWithoutProxy?: number
   /** Absent if the HA daemons do not run. */
   ha?: HaStack
   /** Absent unless `startUps` has given the cluster one. */
@@ -298,6 +302,8 @@ export function reaches(from: SimNode, to: SimNode): boolean {
 
 /** Whether the node's system runs. */
 export const isRunning = (node: SimNode) => node.power === 'on' || node.power === 'stopping'
+
+export const lacksProxy = (node: SimNode): boolean => node.isProxyStarting === true || node.isProxyStopped === true
 
 /** The next free process id of a node, for guests and tasks. */
 export function takePid(node: SimNode): number {

@@ -50,6 +50,7 @@ function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
   node.power = 'off'
   node.offBy = cause
   delete node.isProxyStarting
+  delete node.isProxyStopped
   for (const vmid of node.processes.keys()) emit(sim, { kind: 'guest', node, vmid, change: 'lost-with-node' })
   node.processes.clear()
   endAbandonedDpkg(node)
@@ -195,7 +196,14 @@ async function stopServices(sim: SimCluster, node: SimNode, command: ShutdownCom
   if (isStillStopping()) await sim.ha?.leave(node, command)
 
   sim.clock.at(Math.max(sim.clock.now() + 1, startedAt + SECONDS.halt), () => {
-    if (isStillStopping()) halt(sim, node, command)
+    if (!isStillStopping()) return
+    if (!sim.secondsOnWithoutProxy) return halt(sim, node, command)
+
+    node.isProxyStopped = true
+    emit(sim, { kind: 'proxy', node })
+    sim.clock.after(sim.secondsOnWithoutProxy, () => {
+      if (isStillStopping()) halt(sim, node, command)
+    })
   })
 }
 

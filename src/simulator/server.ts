@@ -1,13 +1,18 @@
-/** The HTTPS server of a node. It listens while the node runs. */
+/**
+ * The HTTPS server of a node.
+ *
+ * Only a machine that is on refuses a connection, so the port is closed only while the node boots or its pveproxy has ended. A real
+ * node that is off lets connections time out. Here they are dropped without a byte, so that nobody has to wait.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { createServer, type Server } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import { createServer, Server } from 'node:https'
+import { type AddressInfo, createServer as createTcpServer, type Server as TcpServer } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
 import { type Api, dispatch, identify } from './dispatch.ts'
 import { PveFault } from './fault.ts'
 import type { Credentials } from './login.ts'
-import { isRunning, type NodeCertificate, type SimNode } from './model.ts'
+import { isRunning, lacksProxy, type NodeCertificate, type SimNode } from './model.ts'
 import { openPipe } from './pipe.ts'
 import { connectTerminal } from './terminal/termproxy.ts'
 import { checkMethod, type Format, parseTarget, readParams, sendFault, sendReply } from './wire.ts'
@@ -17,17 +22,26 @@ const IDLE_MS = 5000
 /** Pause between attempts while another process uses the node's port. */
 const RETRY_MS = 200
 
-/** `host:port` of all nodes in this process. A node that is off does not listen, but will need its port again. */
+/** `host:port` of all nodes in this process. A node that boots does not listen, but will need its port again. */
 const reservedAddresses = new Set<string>()
 
 export interface NodeServer {
   port: number
   /** Opens or closes the port as the node's power requires, and restarts for a new certificate, as pveproxy does. */
   update(): Promise<void>
-  /** Connects a client of this process without a socket. Undefined while the port is closed. */
+  /** Connects a client of this process without a socket. Undefined while the node has no API. */
   connect(): Duplex | undefined
   close(): Promise<void>
 }
+
+type PortState = 'serving' | 'closed' | 'dropping'
+
+function findPortState(node: SimNode): PortState {
+  if (node.power === 'off') return 'dropping'
+  return isRunning(node) && !lacksProxy(node) ? 'serving' : 'closed'
+}
+
+const makeDroppingServer = (): TcpServer => createTcpServer((socket) => socket.destroy())
 
 /** Serves the node `sim.nodes[index]` on `port`, or on the next free one. */
 export async function startNodeServer(
@@ -37,11 +51,11 @@ export async function startNodeServer(
 ): Promise<NodeServer> {
   // A reset replaces the node.
   const currentNode = () => api.sim.nodes[index]!
-  const isUp = () => isRunning(currentNode()) && !currentNode().isProxyStarting
   const createNodeServer = () => makeServer(api, currentNode)
 
   let servedCertificate: NodeCertificate = currentNode().certificate
-  let server: Server | undefined = await listenOnFreePort(createNodeServer, host, firstPort)
+  let portState: PortState = 'serving'
+  let server: TcpServer | undefined = await listenOnFreePort(createNodeServer, host, firstPort)
   const { port } = server.address() as AddressInfo
   reservedAddresses.add(`${host}:${port}`)
 
@@ -51,19 +65,22 @@ export async function startNodeServer(
   async function followNode() {
     if (isClosed) return
 
-    const isOutdated = !isUp() || servedCertificate !== currentNode().certificate
+    const isOutdated = portState !== findPortState(currentNode()) || servedCertificate !== currentNode().certificate
     if (server && isOutdated) {
       await stop(server)
       server = undefined
     }
-    if (isUp() && !server) await reopen()
+    if (!server) await reopen()
   }
 
   async function reopen() {
-    while (!isClosed && isUp()) {
+    while (!isClosed) {
+      portState = findPortState(currentNode())
+      if (portState === 'closed') return
+
       try {
         servedCertificate = currentNode().certificate
-        server = await listen(createNodeServer, host, port)
+        server = await listen(portState === 'serving' ? createNodeServer : makeDroppingServer, host, port)
         return
       } catch (error) {
         if (!isAddressInUse(error)) throw error
@@ -78,7 +95,7 @@ export async function startNodeServer(
       lastUpdate = lastUpdate.then(followNode)
       return lastUpdate
     },
-    connect: () => (server?.listening ? connectByPipe(server) : undefined),
+    connect: () => (server instanceof Server && server.listening ? connectByPipe(server) : undefined),
     async close() {
       isClosed = true
       reservedAddresses.delete(`${host}:${port}`)
@@ -127,7 +144,7 @@ function connectByPipe(server: Server): Duplex {
 
 const certificateChain = ({ certificate, config }: SimNode) => `${certificate.pem}${config.authority.pem}`
 
-async function listenOnFreePort(make: () => Server, host: string, port: number): Promise<Server> {
+async function listenOnFreePort(make: () => TcpServer, host: string, port: number): Promise<TcpServer> {
   for (let candidate = port; ; candidate += 1) {
     if (reservedAddresses.has(`${host}:${candidate}`)) continue
     try {
@@ -138,7 +155,7 @@ async function listenOnFreePort(make: () => Server, host: string, port: number):
   }
 }
 
-function listen(make: () => Server, host: string, port: number): Promise<Server> {
+function listen(make: () => TcpServer, host: string, port: number): Promise<TcpServer> {
   return new Promise((resolve, reject) => {
     const server = make()
     server.once('error', reject)
@@ -149,10 +166,12 @@ function listen(make: () => Server, host: string, port: number): Promise<Server>
   })
 }
 
-function stop(server: Server | undefined): Promise<void> {
+function stop(server: TcpServer | undefined): Promise<void> {
   if (!server) return Promise.resolve()
   return new Promise((resolve) => {
     server.close(() => resolve())
+    if (!(server instanceof Server)) return
+
     server.closeAllConnections()
     for (const socket of openSockets.get(server) ?? []) socket.destroy()
   })

@@ -446,6 +446,8 @@ playStage({
   before: {
     'delnode.before': async (sim) => {
       await until(sim, () => node(sim, 'pve3').power === 'off')
+      // The address of the recorded node went on refusing connections, which that of a machine without power does not.
+      node(sim, 'pve3').isProxyStopped = true
     },
   },
 })
