@@ -1,8 +1,10 @@
 import { z } from 'zod'
 import { groupByStartOrder } from '../../src/cluster/guests/config/startup.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
+import { refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
 import { answer, defineCommand, type Explanation, type Plan, type PlanContext, run } from '../../src/core/command.ts'
-import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
+import { listAbsentNodes, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
+import { observe } from '../../src/core/evidence/observed.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { noNode } from '../../src/core/orders/order.ts'
@@ -118,6 +120,8 @@ export default defineCommand({
       return run(job, { ...plan, shows: [], warnings: [say('later')], explain })
     }
 
+    await refuseAmbiguousDevices(record, context)
+
     const warnings = [say('limit', { minutes: waitForOthersMinutes })]
     const ups = await services.power.readUps(cluster)
     if (ups.state === 'read' && ups.source === 'battery') warnings.push(describeUpsSource(ups, context.asker.language))
@@ -130,6 +134,23 @@ export default defineCommand({
     })
   },
 })
+
+/** A power device that may be another cluster's is never used. A node that is up needs none. */
+async function refuseAmbiguousDevices(
+  { nodes }: ShutdownRecord,
+  { proxmox, services: { drills }, signal }: Context,
+): Promise<void> {
+  const doubtful = nodes.filter(
+    ({ name, commandedAtMs }) => commandedAtMs !== undefined && drills.means(name).ambiguity,
+  )
+  if (doubtful.length === 0) return
+
+  const status = await observe(proxmox.clusterStatus({ signal, timeoutMs: statusTimeoutMs }))
+  for (const { name } of doubtful) {
+    const isSeenUp = status.isKnown && listUpNodes(status.value.members).includes(name)
+    if (!isSeenUp) refuseAmbiguousDevice(drills.means(name))
+  }
+}
 
 function describeRecord({ nodes, guests }: ShutdownRecord, { say, services, asker }: Context): Field[] {
   const shutDown = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)

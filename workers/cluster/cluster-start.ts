@@ -1,14 +1,15 @@
 import { nooutNeed } from '../../src/cluster/ceph/noout.ts'
 import { disarmedState } from '../../src/cluster/guests/ha-state.ts'
+import { known, observe } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectClusterToStart, expectClusterToStayOff } from '../../src/features/power/expected-events.ts'
 import { restoreCeph } from '../../src/features/power/start/ceph.ts'
 import { requirePower, StartOrder, updateRecord } from '../../src/features/power/start/context.ts'
+import { stopGuestsStartedAtBoot } from '../../src/features/power/start/guest-power.ts'
 import { startGuests } from '../../src/features/power/start/guests.ts'
 import { restoreHa } from '../../src/features/power/start/ha.ts'
 import { bringNodesBack } from '../../src/features/power/start/nodes.ts'
-import { stopUnwantedGuests } from '../../src/features/power/start/onboot.ts'
 import { findOwed, readReport } from '../../src/features/power/start/report.ts'
 import { describeReport } from '../../src/features/power/start/result-card.ts'
 import { startTexts } from '../../src/features/power/start/texts.ts'
@@ -35,14 +36,15 @@ export default defineWorker({
   unstoppable: true,
   text: startTexts,
   async run(context) {
-    const { payload, job, power, proxmox, step, say } = context
+    const { payload, job, power, step, say } = context
     const { cluster } = job
 
     // The job keeps a copy, because it takes out of the record what it has put back.
     const record = await step('read', () => power.readShutdown(cluster))
-    if (!record || record.phase === 'started') return { values: { cluster }, isSkipped: true }
+    if (!record || record.phase === 'started')
+      return { verified: known(record?.phase), values: { cluster }, isSkipped: true }
     if (payload.orderedBy === 'ups' && record.orderedBy !== 'ups') {
-      return { title: say('notByUps', { cluster }), isSkipped: true }
+      return { verified: known(record.orderedBy), title: say('notByUps', { cluster }), isSkipped: true }
     }
 
     await expectClusterToStart(context)
@@ -51,11 +53,11 @@ export default defineWorker({
     const missingNodes = await step('nodes', () => bringNodesBack(context, record))
     const ceph = await step('ceph', () => restoreCeph(context, record, missingNodes))
     const obstacles = await step('guests', () => startGuests(context, record, { missingNodes, ceph }))
-    const unwanted = await step('stop', () => stopUnwantedGuests(context, record))
+    const unwanted = await step('stop', () => stopGuestsStartedAtBoot(context, record))
     const ha = await step('ha', () => restoreHa(context, record, obstacles))
 
     return step('check', async () => {
-      const report = await readReport(proxmox, record, { missingNodes, ceph, obstacles, unwanted, ha })
+      const report = await readReport(context, record, { missingNodes, ceph, obstacles, unwanted, ha })
       await updateRecord(context, () => findOwed(record, report))
       return describeReport(report, context)
     })
@@ -68,13 +70,14 @@ export default defineWorker({
   async leftovers({ proxmox, say }) {
     const options = { timeoutMs: leftoversTimeoutMs }
     const [entries, flags] = await Promise.all([
-      proxmox.haStatus(options).catch(() => []),
-      proxmox.cephFlags(options).catch((): string[] => []),
+      observe(proxmox.haStatus(options)),
+      observe(proxmox.cephFlags(options)),
     ])
 
+    // The first line says that work is left, whatever can be read. A cluster without Ceph fails the read of its flags.
     const lines = [say('left')]
-    if (disarmedState({ entries })) lines.push(say('leftDisarmed'))
-    if (flags.includes('noout')) lines.push(say('flagsKept', { flags: 'noout' }))
+    if (entries.isKnown && disarmedState({ entries: entries.value })) lines.push(say('leftDisarmed'))
+    if (flags.isKnown && flags.value.includes('noout')) lines.push(say('flagsKept', { flags: 'noout' }))
     return lines
   },
 })

@@ -1,3 +1,4 @@
+import { known } from '../../src/core/evidence/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { nameFaultTarget } from '../../src/features/drills/order.ts'
 import { newSchedule, nextOpenRun } from '../../src/features/drills/schedules/schedule.ts'
@@ -23,6 +24,6 @@ export default defineWorker({
     const { id, when, order } = added
     const at = nextOpenRun(added, Date.now())
     const next = at === undefined ? words.ha.drill.schedule.none : formatRunTime(added, at, job)
-    return { values: { node: nameFaultTarget(order), when, id, next } }
+    return { verified: known(id), values: { node: nameFaultTarget(order), when, id, next } }
   },
 })

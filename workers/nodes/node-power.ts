@@ -9,6 +9,8 @@ import {
   setNoout,
 } from '../../src/cluster/ceph/noout.ts'
 import { lossRefusals } from '../../src/cluster/ceph/texts.ts'
+import { readConditions } from '../../src/cluster/guests/guest-states.ts'
+import { vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { readNodeStop, requireCephAllowsStop } from '../../src/cluster/ha/node-stop.ts'
 import {
   describePresence,
@@ -17,12 +19,15 @@ import {
   mayHaveArrived,
   sendPowerCommand,
 } from '../../src/cluster/nodes/node-presence.ts'
-import { readNodeState } from '../../src/cluster/nodes/node-state.ts'
+import { askNode, probeTimeoutMs, waitForPowerOff } from '../../src/cluster/nodes/node-probe.ts'
+import { lacksApi, readNodeState } from '../../src/cluster/nodes/node-state.ts'
 import { Refused, Unavailable } from '../../src/core/errors.ts'
+import { isAlive, judgeLiveness, type Liveness } from '../../src/core/evidence/node-liveness.ts'
+import { describeReason, known, observe, type Reason, unobserved } from '../../src/core/evidence/observed.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type RunContext, type WorkerWords } from '../../src/core/worker.ts'
 import { isOnlyWayIn } from '../../src/features/drills/predict.ts'
 import { expectNodeLoss } from '../../src/features/incidents/separate-expected.ts'
 
@@ -36,6 +41,8 @@ const bootsWithinMs = 900_000
 const showsWithinMs = 300_000
 /** HA may take this much longer than predicted. */
 const slackSeconds = 60
+/** Corosync is among the last services that a node stops. */
+const silentWithinMs = 120_000
 
 /**
  * Shuts a node down or reboots it. Proxmox starts no task for this, so another member shows the result: the node is
@@ -64,11 +71,15 @@ export default defineWorker({
       },
       done: 'Node {node}: {now}',
       words: {
-        off: 'off, confirmed by {seen}',
+        off: 'off, confirmed by its BMC',
+        left: 'has left the cluster and no longer answers',
+        stillOn: 'has left the cluster, but is still on',
+        checkConsole: '{node} may still run guests. Check its console before you cut its power.',
+        recoveryUnknown: 'It is unknown whether HA has recovered {name}: {reason}',
         offAlone: 'no longer answers',
         back: 'rebooted, {votes} of {expected} votes present',
         wake: 'To power it on: node wake {node}',
-        notRecovered: 'HA has not started {name} on another node. See: why {guest}',
+        notRecovered: 'HA has not recovered {name} on another node. See: why {guest}',
       },
       refusals: {
         'booted-since': {
@@ -92,11 +103,15 @@ export default defineWorker({
       },
       done: 'Nodo {node}: {now}',
       words: {
-        off: 'apagado, confirmado por {seen}',
+        off: 'apagado, confirmado por su BMC',
+        left: 'salió del clúster y ya no responde',
+        stillOn: 'salió del clúster, pero sigue encendido',
+        checkConsole: 'Puede que {node} aún ejecute guests. Revisa su consola antes de cortarle la energía.',
+        recoveryUnknown: 'No se sabe si HA recuperó {name}: {reason}',
         offAlone: 'ya no responde',
         back: 'reiniciado, {votes} de {expected} votos presentes',
         wake: 'Para encenderlo: node wake {node}',
-        notRecovered: 'HA no ha iniciado {name} en otro nodo. Mira: why {guest}',
+        notRecovered: 'HA no ha recuperado {name} en otro nodo. Mira: why {guest}',
       },
       refusals: {
         'booted-since': {
@@ -124,8 +139,7 @@ export default defineWorker({
       const hasRebooted = state.uptime !== undefined && (await hasBootedSince(proxmox, command, state.uptime))
       if (hasRebooted && action === 'shutdown') throw new Refused('booted-since', { node })
 
-      const isUp = state.online || state.lacksApi
-      return { ...state, hasRebooted, isDown: hasRebooted || !isUp }
+      return { ...state, hasRebooted, isDown: hasRebooted || !isAlive(state.liveness) }
     }
 
     const waitFor = (isReached: (state: Awaited<ReturnType<typeof readState>>) => boolean, withinMs: number) => {
@@ -142,18 +156,20 @@ export default defineWorker({
     await expectWhileRunning(downWithinMs)
 
     let isSent = job.mayHaveActed
-    await change('act', {
+    const delivery = await change('act', {
       call: `POST /nodes/${node}/status`,
       id: `${action} ${node}`,
       async isDone() {
         // A node that an earlier attempt has told to go down fails some reads until it is off.
-        const awaitedState = isSent ? await waitFor(() => true, downWithinMs) : undefined
-        const { isDown, lacksApi, seenBy } = awaitedState ?? (await readState())
+        const awaitedState = isSent
+          ? await waitFor(({ isDown, seenBy }) => isDown || seenBy !== undefined, downWithinMs)
+          : undefined
+        const state = awaitedState ?? (await readState())
 
         // It may be starting again already, or only this process cannot reach it.
-        const isUncertain = lacksApi || (seenBy === undefined && !isSent)
+        const isUncertain = lacksApi(state) || (state.seenBy === undefined && !isSent)
         if (isUncertain) throw new Unavailable('node-unreachable', { service: `Proxmox ${job.cluster}` })
-        return isDown
+        return state.isDown
       },
       async send() {
         // A job that is resumed, or is a part of another, was planned long before this moment.
@@ -177,26 +193,31 @@ export default defineWorker({
     })
 
     if (action === 'shutdown') {
-      const unrecoveredGuests = await step('recovered', async () => {
-        let pendingGuests = expected.recovering
-        const checkRecovered = async () => {
-          if (pendingGuests.length > 0) {
-            pendingGuests = await listUnrecovered(proxmox, node, pendingGuests).catch(() => pendingGuests)
-          }
-          return pendingGuests.length === 0 ? true : undefined
-        }
-        await until(checkRecovered, { everyMs: 2000, withinMs: expected.recoveryMs })
-        return pendingGuests
-      })
+      const power = await step('down', () => waitUntilOff(context, node), 2)
+      const unrecovered = await step('recovered', () => waitForRecovery(context, node, expected))
 
-      const now = seenBy === undefined ? say('offAlone') : say('off', { seen: seenBy })
-      const warnings = unrecoveredGuests.map(({ name, sid }) =>
-        say('notRecovered', { name, guest: sid.replace(/^.*:/, '') }),
+      const warnings = unrecovered.map(({ name, sid, unread }) =>
+        unread
+          ? say('recoveryUnknown', { name, reason: describeReason(unread, job.language) })
+          : say('notRecovered', { name, guest: vmidOfSid(sid) }),
       )
+      const verified = known(power)
+      if (power === 'has-power') {
+        return {
+          verified,
+          values: { node, now: say('stillOn') },
+          warnings: [say('checkConsole', { node }), ...warnings],
+        }
+      }
 
+      const gotNoCommand = delivery !== 'made' && !isSent
+      if (gotNoCommand && power !== 'powered-off') warnings.push(say('checkConsole', { node }))
+
+      const silence = seenBy === undefined ? 'offAlone' : 'left'
+      const now = say(power === 'powered-off' ? 'off' : silence)
       const needsPerson = (await context.drills.listManualPowerNodes(job.cluster)).includes(node)
       const powerOnHint = needsPerson ? fill(context.words.ha.outlook.powerOnByHand, { node }) : say('wake', { node })
-      return { values: { node, now }, fields: [{ name: node, value: powerOnHint }], warnings }
+      return { verified, values: { node, now }, fields: [{ name: node, value: powerOnHint }], warnings }
     }
 
     await expectOutage(bootsWithinMs)
@@ -204,18 +225,17 @@ export default defineWorker({
       const state = await waitFor(({ online, quorate, hasRebooted }) => online && quorate && hasRebooted, backWithinMs)
       if (state) return { values: { node, now: say('back', { votes: state.votes, expected: state.expected }) } }
 
-      const { lacksApi } = await readState()
-      if (lacksApi) throw new Refused('node-without-api', { node })
+      if (lacksApi(await readState())) throw new Refused('node-without-api', { node })
       throw new Refused('not-back', { node })
     })
 
     await expectWhileRunning(bootsWithinMs)
-    return { ...back, ...(await releaseNoout(context, nooutOwner)) }
+    return { verified: known(back), ...back, ...(await releaseNoout(context, nooutOwner)) }
   },
   cleanUp: cleanUpNoout,
   async hasActed({ payload, job, proxmox }) {
-    const { uptime, lacksApi } = await readNodeState(proxmox, payload.node, { isAlone: payload.lone })
-    if (uptime === undefined) return !lacksApi
+    const { uptime, liveness } = await readNodeState(proxmox, payload.node, { isAlone: payload.lone })
+    if (uptime === undefined) return !isAlive(liveness)
     return hasBootedSince(proxmox, { node: payload.node, since: job.ordered }, uptime)
   },
   showsWithinMs,
@@ -250,13 +270,50 @@ async function predictImpact(
   }
 }
 
-/** Lists those of the guests that HA has not started on another node yet. */
-async function listUnrecovered(
-  proxmox: ProxmoxWriterPort,
+type WaitContext = Pick<RunContext<unknown, WorkerWords>, 'proxmox' | 'drills' | 'until'>
+
+/** A node that has left the cluster may have lost only its cluster network, so the node and its BMC are asked. */
+async function waitUntilOff(context: WaitContext, node: string): Promise<Liveness | 'has-power'> {
+  // This teaches the client which endpoint is the node's own.
+  await context.proxmox.otherStatuses([node], { timeoutMs: probeTimeoutMs })
+
+  const checkSilence = async () => {
+    const answer = await askNode(context.proxmox, node, { onlyNode: node, timeoutMs: probeTimeoutMs })
+    return isAlive(judgeLiveness(answer)) ? undefined : 'silent'
+  }
+  const silence = await context.until(checkSilence, { everyMs: 1000, withinMs: silentWithinMs })
+  return silence ? waitForPowerOff(context, node) : 'has-power'
+}
+
+interface RecoveringGuest {
+  sid: string
+  name: string
+  /** Why its state is unknown. */
+  unread?: Reason
+}
+
+/** Returns the guests that were not seen to work on another node in time. HA calls a guest `started` before it has tried. */
+async function waitForRecovery(
+  { proxmox, until }: WaitContext,
   node: string,
-  recovering: readonly { sid: string; name: string }[],
-) {
-  const entries = await proxmox.haStatus({ avoid: [node] })
-  const startedElsewhere = entries.filter((entry) => entry.node !== node && entry.state === 'started')
-  return recovering.filter(({ sid }) => !startedElsewhere.some((entry) => entry.sid === sid))
+  { recovering, recoveryMs }: { recovering: RecoveringGuest[]; recoveryMs: number },
+): Promise<RecoveringGuest[]> {
+  if (recovering.length === 0) return []
+
+  const vmids = recovering.map(({ sid }) => vmidOfSid(sid))
+  let pending = recovering
+  const checkRecovered = async () => {
+    const guests = await observe(readConditions(proxmox, vmids))
+    pending = recovering.flatMap((guest) => {
+      if (!guests.isKnown) return [{ ...guest, unread: guests.reason }]
+
+      const seen = guests.value.get(vmidOfSid(guest.sid))
+      if (!seen || seen.node === node) return [guest]
+      if (seen.condition === 'unknown') return [{ ...guest, unread: unobserved('no-answer').reason }]
+      return seen.condition === 'works' ? [] : [guest]
+    })
+    return pending.length === 0 ? 'recovered' : undefined
+  }
+  await until(checkRecovered, { everyMs: 2000, withinMs: recoveryMs })
+  return pending
 }

@@ -1,7 +1,8 @@
 import { z } from 'zod'
-import { readNodeState } from '../../src/cluster/nodes/node-state.ts'
+import { lacksApi, readNodeState } from '../../src/cluster/nodes/node-state.ts'
 import { hasPowerDevice, switchOnByDevice } from '../../src/cluster/nodes/power-device.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -101,9 +102,10 @@ export default defineWorker({
       }
 
       const onlineState = await until(findOnlineState, { everyMs: 2000, withinMs: backWithinMs })
-      if (!onlineState && (await readNodeState(proxmox, node)).lacksApi) throw new Refused('node-without-api', { node })
+      if (!onlineState && lacksApi(await readNodeState(proxmox, node))) throw new Refused('node-without-api', { node })
       if (!onlineState) throw new Refused('not-woken', { node })
       return {
+        verified: known(onlineState.liveness),
         values: { node, votes: onlineState.votes, expected: onlineState.expected },
         warnings: onlineState.quorate ? [] : [say('noQuorum')],
       }

@@ -3,6 +3,8 @@
  * is going down answers for minutes, so the job stores that it has sent one.
  */
 import { Cancelled, LostJob } from '../../core/errors.ts'
+import { isAlive } from '../../core/evidence/node-liveness.ts'
+import { observe } from '../../core/evidence/observed.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Results, RunContext } from '../../core/worker.ts'
@@ -86,14 +88,18 @@ export async function hasBootedSince(
 
 /** Never throws: it is asked when a job has failed, often because the cluster does not answer. */
 export async function readPresence(proxmox: ProxmoxPort, node: string, results: Results): Promise<Presence> {
-  const state = await readNodeState(proxmox, node).catch(() => undefined)
-  if (!state) return 'unknown'
-  if (state.uptime === undefined) return state.lacksApi ? 'without-api' : 'offline'
+  const state = await observe(readNodeState(proxmox, node))
+  if (!state.isKnown) return 'unknown'
+
+  const { liveness, uptime } = state.value
+  if (uptime === undefined) return isAlive(liveness) ? 'without-api' : 'offline'
 
   const command = findOpenCommand(results)
   if (command?.node !== node) return 'present'
-  const hasBooted = await hasBootedSince(proxmox, command, state.uptime).catch(() => false)
-  return hasBooted ? 'present' : 'going-down'
+
+  // The clock is the first thing that a node on its way down fails to read.
+  const hasBooted = await observe(hasBootedSince(proxmox, command, uptime))
+  return hasBooted.isKnown && hasBooted.value ? 'present' : 'going-down'
 }
 
 const presenceTexts = {

@@ -1,15 +1,15 @@
-import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { isAlive, judgeLiveness, type Liveness, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
-import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
+import type { ClusterStatus } from '../../proxmox/port.ts'
 import { computeQuorum } from '../ha/quorum.ts'
 import { readVotersOf } from '../ha/voters.ts'
+import { askNode, interpretFailure, isCertificateError } from './node-probe.ts'
 
 /** The state of a node in its cluster, as another member reports it. */
 export interface NodeState {
-  /** The member sees it, and its API answers. */
+  liveness: Liveness
+  /** It is up, and its status could be read. */
   online: boolean
-  /** The member sees it, but its API does not answer: it starts, stops, or its certificate is not accepted. */
-  lacksApi: boolean
   /** Whether that member has quorum. */
   quorate: boolean
   /** The votes that are present. */
@@ -24,32 +24,37 @@ export interface NodeState {
 
 /**
  * Asks another member about a node, and the node itself if it is online.
- * @param isAlone there may be no other member to ask, so a node that does not answer counts as off instead of failing the call
+ * @param isAlone there may be no other member to ask, so a failed read tells of the node instead of failing the call
  */
 export async function readNodeState(proxmox: ProxmoxPort, node: string, { isAlone = false } = {}): Promise<NodeState> {
-  const status = await proxmox.clusterStatus({ avoid: [node] }).catch((error: unknown) => {
-    // A node that shows a wrong certificate has answered, so it is not off.
-    const isCertificateError = error instanceof CertificateMismatch || error instanceof CertificateUntrusted
-    if (isAlone && !isCertificateError) return undefined
-    throw error
-  })
-  if (!status) return { online: false, lacksApi: false, quorate: false, votes: 0, expected: 1 }
+  let status: ClusterStatus
+  try {
+    status = await proxmox.clusterStatus({ avoid: [node] })
+  } catch (error) {
+    // Waiting does not help against a wrong certificate.
+    if (!isAlone || isCertificateError(error)) throw error
+    const liveness = judgeLiveness({ api: interpretFailure(error) })
+    return { liveness, online: false, quorate: false, votes: 0, expected: 1 }
+  }
 
   const quorum = computeQuorum(await readVotersOf(status, proxmox, { avoid: [node] }))
-  const isSeenOnline = listUpNodes(status.members).includes(node)
-  const hostStatus = isSeenOnline ? await proxmox.hostStatus(node).catch(() => undefined) : undefined
+  const isMember = listUpNodes(status.members).includes(node)
+  const answer = isMember ? await askNode(proxmox, node) : {}
 
   const state: NodeState = {
-    online: hostStatus !== undefined,
-    lacksApi: isSeenOnline && hostStatus === undefined,
+    liveness: judgeLiveness({ online: isMember, api: answer.api }),
+    online: answer.uptime !== undefined,
     quorate: status.cluster?.quorate ?? true,
     votes: quorum.present,
     expected: quorum.expected,
   }
-  if (hostStatus) state.uptime = hostStatus.uptime
+  if (answer.uptime !== undefined) state.uptime = answer.uptime
 
   const answeringMember = status.members.find(({ local }) => local)
   if (answeringMember) state.seenBy = answeringMember.name
 
   return state
 }
+
+/** The node is on, but gives no status: it starts, stops, or its certificate is not accepted. */
+export const lacksApi = ({ liveness, online }: NodeState): boolean => isAlive(liveness) && !online

@@ -36,6 +36,9 @@ export function judgeLiveness({ status, online, api, power }: LivenessFacts): Li
 
 export const isUp = (node: LivenessFacts): boolean => judgeLiveness(node) === 'up'
 
+/** Whether the node is certainly on: corosync counts it, or it has reacted to a request. */
+export const isAlive = (liveness: Liveness): boolean => liveness === 'up' || liveness === 'no-api'
+
 export function hasLeftCluster(node: LivenessFacts): boolean {
   const liveness = judgeLiveness(node)
   return liveness === 'not-in-cluster' || liveness === 'powered-off'

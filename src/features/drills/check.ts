@@ -6,6 +6,7 @@ import type { Impact, LossKind, Prediction } from '../../cluster/ha/prediction/i
 import { isBlockedByHardware } from '../../cluster/ha/prediction/predict-guest.ts'
 import { type DrillMeans, hasPowerDevice } from '../../cluster/nodes/power-device.ts'
 import type { StorageCut } from '../../cluster/storage/storage-cut.ts'
+import type { HaVerdict } from '../../core/evidence/ha-protection.ts'
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
 import { isMoving } from './downtime.ts'
@@ -44,6 +45,7 @@ interface CommonFacts extends Surroundings {
   impact: Impact
   /** The state of the node's local resource manager, such as `active` or `idle`, if HA knows the node. */
   lrm: string | undefined
+  haVerdict: HaVerdict
   /** HA runs guests on the node. */
   hasServices: boolean
   /** Guests not managed by HA that may go down too, by name or VMID. */
@@ -139,7 +141,7 @@ function checkCeph({ cephLoss, objections }: NodeStop): Check[] {
   return [passed('ceph-degraded'), failIf('ceph-copies', objections.includes('ceph-unsafe'))]
 }
 
-function checkHa({ site: cluster, lrm, hasServices }: CommonFacts): Check[] {
+function checkHa({ site: cluster, lrm, hasServices, haVerdict }: CommonFacts): Check[] {
   // A node in maintenance cannot be told from one that is shutting down.
   const needsActiveLrm = hasServices || lrm === 'maintenance'
   const badLrmStates = needsActiveLrm && lrm !== 'active' ? [lrm ?? '?'] : []
@@ -150,7 +152,25 @@ function checkHa({ site: cluster, lrm, hasServices }: CommonFacts): Check[] {
   const unsettled = cluster.managed.filter((resource) => isUnsettled(resource) && !isFrozenByDisarming(resource))
   const unsettledSids = unsettled.map(({ sid }) => sid)
 
-  return [failIf('armed', cluster.disarmed), failIfAny('lrm', badLrmStates), failIfAny('in-error', unsettledSids)]
+  const checks = [
+    failIf('armed', cluster.disarmed),
+    failIfAny('lrm', badLrmStates),
+    failIfAny('in-error', unsettledSids),
+  ]
+
+  const doubts = listHaDoubts(haVerdict)
+  if (doubts.length > 0 && !cluster.disarmed) checks.push(failIfAny('ha-works', doubts))
+  return checks
+}
+
+/** The parts of HA that are not known to work, by Proxmox's names. Any node may have to start a guest. */
+function listHaDoubts({ manager, lrms, guests }: HaVerdict): string[] {
+  if (manager.verdict !== 'active' && manager.verdict !== 'idle') return ['master']
+
+  const doubtfulLrms = [...lrms].filter(([, { verdict }]) => verdict !== 'alive')
+  if (doubtfulLrms.length > 0) return doubtfulLrms.map(([node]) => `lrm ${node}`)
+
+  return [...guests].flatMap(([sid, guest]) => (guest.verdict === 'unknown' ? `${sid}: ${guest.reason.detail}` : []))
 }
 
 /** A drill in which HA moves no guest proves nothing, unless that is what it is meant to show. */
@@ -182,6 +202,9 @@ function checkGuests({ kind, site: cluster, impact, accepted }: NodeFaultFacts):
     checks.push(warnIfAny('acpi', nameGuests(ignoringShutdown)))
   }
 
+  const startedAtBoot = listStartedAtBoot(cluster, node)
+  if (startedAtBoot.length > 0) checks.push(warnIfAny('onboot', nameGuests(startedAtBoot)))
+
   const boundToHardware = predictions.filter(isBlockedByHardware)
   checks.push(failIfAny('drives', nameGuests(boundToHardware)))
 
@@ -195,6 +218,15 @@ function checkGuests({ kind, site: cluster, impact, accepted }: NodeFaultFacts):
   checks.push(warnIfAny('memory', nameGuests(shortOfMemory)))
 
   return checks
+}
+
+/** The guests that are off and have `onboot`, or a configuration that was not read. A boot leaves those of HA to HA. */
+export function listStartedAtBoot({ guests, managed }: ClusterModel, node: string): ClusterModel['guests'] {
+  const managedSids = new Set(managed.filter(({ wanted }) => wanted !== 'ignored').map(({ sid }) => sid))
+  const off = guests.filter((guest) => guest.node === node && !guest.running && !managedSids.has(guest.sid))
+  return off.filter(
+    ({ onBoot, startBlockers }) => onBoot || startBlockers.some(({ code }) => code === 'ha-start-unknown'),
+  )
 }
 
 /** Quorum itself must survive the fault, and must see the cluster meanwhile. */

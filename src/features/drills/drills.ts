@@ -7,6 +7,9 @@ import type { DrillSchedule, NewSchedule } from './schedules/schedule.ts'
 
 /** What commands can do with drills. */
 export interface Drills {
+  /** @throws Refused `ambiguous-entry` if the probe of one of these guests may be another cluster's */
+  refuseAmbiguousProbes?(sids: readonly string[]): Promise<void>
+
   /** Which faults can be caused on a node, and what can power it on again. */
   means(node: string): DrillMeans
 

@@ -1,11 +1,14 @@
 import { type CephLoss, readCephLoss } from '../../cluster/ceph/loss.ts'
+import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { readSite, type SiteFacts } from '../../cluster/guests/prediction.ts'
 import { modelCluster } from '../../cluster/ha/cluster-model.ts'
 import { type Impact, predictNodeLoss } from '../../cluster/ha/prediction/impact.ts'
 import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
-import type { DrillMeans } from '../../cluster/nodes/power-device.ts'
+import { type DrillMeans, refuseAmbiguousDevice } from '../../cluster/nodes/power-device.ts'
 import { readCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
-import { isUp } from '../../core/evidence/node-liveness.ts'
+import { judgeHa } from '../../core/evidence/ha-protection.ts'
+import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
 import { type Check, checkNodeFault, checkStorageFault, type Surroundings } from './check.ts'
@@ -44,6 +47,7 @@ export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
     site,
     accepted,
     lrm: lrm?.mode === 'active' ? lrm.state : lrm?.mode,
+    haVerdict: judgeHa(ha.entries, listAbsentNodes(ha.nodes)),
     hasServices: site.managed.some((resource) => resource.node === node && resource.wanted === 'started'),
   }
 
@@ -67,7 +71,10 @@ export const approvedPart = ({ impact, checks }: DrillPlan) => ({
     to: to ?? possibleTargets,
     code,
   })),
-  checks: checks.filter(({ result }) => result !== 'pass').map(({ code, result }) => ({ code, result })),
+  // The drill undoes what `onboot` warns of, and approvals of earlier releases lack it.
+  checks: checks
+    .filter(({ code, result }) => result !== 'pass' && code !== 'onboot')
+    .map(({ code, result }) => ({ code, result })),
 })
 
 /** The facts that Proxmox knows. */
@@ -83,9 +90,9 @@ const consoleTask = /^(?:vnc|spice|term)/
 export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
   const [look, tasks, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
     readSite(proxmox, (guest) => guest.node === node, signal),
-    proxmox.clusterTasks({ signal }).catch(() => []),
+    proxmox.clusterTasks({ signal }),
     isOnlyWayIn(proxmox, node, signal),
-    proxmox.wakeAddress(node, { signal }).then(Boolean, () => false),
+    bestEffort(proxmox.wakeAddress(node, { signal }), 'the plan then warns that a person is needed').then(Boolean),
     readCephLoss(proxmox, { node }, { signal }),
   ])
 
@@ -106,7 +113,7 @@ interface FactSources {
   jobs: Pick<Services['jobs'], 'list'>
   incidents: Pick<Services['incidents'], 'list'>
   doctor: Pick<Services['doctor'], 'ownServicesAt'>
-  drills: Pick<Services['drills'], 'means'>
+  drills: Pick<Services['drills'], 'means' | 'refuseAmbiguousProbes'>
 }
 
 /** Reads everything that a plan needs, also what only Quorum knows: its jobs, incidents and own hosts. */
@@ -120,6 +127,10 @@ export async function readDrillFacts(
     services.jobs.list({ cluster, live: true, most: 50 }),
     services.incidents.list({ cluster, live: true, most: 50 }),
   ])
+
+  refuseAmbiguousDevice(services.drills.means(node))
+  const affected = facts.look.ha.guests.filter((guest) => guest.node === node && guest.status !== 'stopped')
+  await services.drills.refuseAmbiguousProbes?.(affected.map(sidOf))
 
   const ip = facts.look.status.members.find(({ name }) => name === node)?.ip
   return {

@@ -1,5 +1,6 @@
 /** The parts of a drill that differ when the node loses a storage and stays online. */
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
+import { observe } from '../../core/evidence/observed.ts'
 import type { InjectedFault } from './job/inject-fault.ts'
 import type { Judge, Measurements } from './job/measure.ts'
 import { snapshotEveryMs } from './job/observe.ts'
@@ -65,10 +66,8 @@ export async function verifyStorage({ context, baseline, probes }: Drill, found:
     missing = isAvailable ? notAnswering : [nameFaultTarget(payload), ...notAnswering]
     return missing.length === 0 ? 'done' : undefined
   }
-  await until(() => checkStorage().catch(() => undefined), {
-    everyMs: 4 * snapshotEveryMs,
-    withinMs: recoveryTimeoutMs,
-  })
+  const waited = await observe(until(checkStorage, { everyMs: 4 * snapshotEveryMs, withinMs: recoveryTimeoutMs }))
+  if (!waited.isKnown) return { ...found, unread: waited.reason }
 
   return { ...found, missing: [...new Set([...found.missing, ...missing])] }
 }

@@ -27,6 +27,7 @@ export const drillEn = {
     margin: 'Without {node} the cluster can lose 1 more node and keep quorum.',
     armed: 'HA is armed.',
     lrm: 'The HA service of {node} is working.',
+    'ha-works': 'The HA manager and the HA service of every node work.',
     'ceph-read': 'The state of Ceph is known.',
     'ceph-degraded': 'No data on Ceph is degraded.',
     'ceph-copies': 'Without {node}, Ceph keeps working and keeps its redundancy.',
@@ -39,6 +40,7 @@ export const drillEn = {
     'moves-nothing': 'HA moves at least one guest to another node.',
     'not-ha':
       'Every running guest on {node} that HA does not manage is accepted by name. It goes down too, and the drill starts it again at the end.',
+    onboot: 'The boot of {node} starts no guest that is off.',
     acpi: 'The guests on {node} respond to a shutdown request.',
     drives: 'The other nodes can reach the disks and CD images of all guests that move.',
     memory: 'The other nodes have enough memory.',
@@ -65,6 +67,7 @@ export const drillEn = {
     margin: 'Without {node} the cluster cannot lose another node: one more failure loses quorum.',
     armed: 'HA is disarmed. First: ha arm',
     lrm: 'The HA service of {node} is not ready. After a start of the node it needs up to 2 minutes. See: ha status',
+    'ha-works': 'HA is not known to work, so it may recover nothing. See: ha status',
     'ceph-read': 'It is unknown whether Ceph keeps enough copies without {node}. See: impact {node}',
     'ceph-degraded': 'Data on Ceph is degraded. Wait until all copies are back: ceph status',
     'ceph-copies': 'Without {node}, Ceph would stop or have no redundancy. See: impact {node}',
@@ -79,6 +82,7 @@ export const drillEn = {
       'HA would move nothing. Add a guest to HA: ha add GUEST; or choose another node, or kind:shutdown; or add expect:nothing if that is what you want to test.',
     'not-ha':
       'Not managed by HA: goes down too, and the drill starts it again at the end. Accept it by name: accept:{accept}',
+    onboot: 'Off now, but with onboot the boot of {node} starts it. The drill then shuts it down again.',
     acpi: 'It may not respond to a shutdown request. Then it is stopped hard after a minute.',
     drives:
       'The other nodes cannot reach its disks or CD image, so it cannot start there. First: vm cdrom GUEST eject, or use a shared storage',
@@ -179,6 +183,7 @@ export const drillEn = {
     held: 'Storage cut off for',
     stopped: 'Stopped',
     left: 'What to do',
+    stoppedAgain: 'Shut down again (off before, started at boot)',
     comparison: 'For comparison',
     compared: 'Longest downtime in earlier drills of this kind, newest first: {drills}',
     noEarlier: 'No earlier drill of this kind in this cluster',
@@ -279,6 +284,7 @@ export const drillEs: Same<typeof drillEn> = {
     margin: 'Sin {node} el clúster puede perder 1 nodo más y mantener el quórum.',
     armed: 'HA está armada.',
     lrm: 'El servicio de HA de {node} funciona.',
+    'ha-works': 'El administrador de HA y el servicio de HA de cada nodo funcionan.',
     'ceph-read': 'Se conoce el estado de Ceph.',
     'ceph-degraded': 'No hay datos degradados en Ceph.',
     'ceph-copies': 'Sin {node}, Ceph sigue funcionando y conserva redundancia.',
@@ -291,6 +297,7 @@ export const drillEs: Same<typeof drillEn> = {
     'moves-nothing': 'HA mueve al menos un guest a otro nodo.',
     'not-ha':
       'Aceptaste por nombre todos los guests en ejecución en {node} que no tienen HA. También se apagan, y el simulacro los inicia otra vez al final.',
+    onboot: 'El arranque de {node} no inicia ningún guest detenido.',
     acpi: 'Los guests de {node} responden a una solicitud de apagado.',
     drives: 'Los otros nodos llegan a los discos e imágenes de CD de todos los guests que se mueven.',
     memory: 'Los otros nodos tienen memoria suficiente.',
@@ -316,6 +323,7 @@ export const drillEs: Same<typeof drillEn> = {
     margin: 'Sin {node} el clúster no puede perder otro nodo: con otra falla se pierde el quórum.',
     armed: 'HA está desarmada. Primero: ha arm',
     lrm: 'El servicio de HA de {node} no está listo. Tras iniciar el nodo necesita hasta 2 minutos. Mira: ha status',
+    'ha-works': 'No consta que HA funcione, así que puede que no recupere nada. Mira: ha status',
     'ceph-read': 'No se sabe si Ceph conserva suficientes copias sin {node}. Mira: impact {node}',
     'ceph-degraded': 'Hay datos degradados en Ceph. Espera a que vuelvan todas las copias: ceph status',
     'ceph-copies': 'Sin {node}, Ceph se detendría o quedaría sin redundancia. Mira: impact {node}',
@@ -330,6 +338,7 @@ export const drillEs: Same<typeof drillEn> = {
       'HA no movería nada. Agrega un guest a HA: ha add GUEST; o elige otro nodo, o kind:shutdown; o agrega expect:nothing si eso es lo que quieres probar.',
     'not-ha':
       'No tiene HA: también se apaga, y el simulacro lo inicia otra vez al final. Acéptalo por su nombre: accept:{accept}',
+    onboot: 'Ahora no se ejecuta, pero con onboot inicia al arrancar {node}. El simulacro repite entonces su apagado.',
     acpi: 'Quizás no responda a la solicitud de apagado. Entonces se detiene a la fuerza después de un minuto.',
     drives:
       'Los otros nodos no llegan a sus discos o a su imagen de CD, así que ahí no se puede iniciar. Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido',
@@ -427,6 +436,7 @@ export const drillEs: Same<typeof drillEn> = {
     held: 'Almacenamiento cortado por',
     stopped: 'Detenido',
     left: 'Qué hacer',
+    stoppedAgain: 'Apagados de nuevo (estaban apagados y el arranque los inició)',
     comparison: 'Para comparar',
     compared: 'Caída más larga en simulacros anteriores de este tipo, desde el más reciente: {drills}',
     noEarlier: 'No hay ningún simulacro anterior de este tipo en este clúster',

@@ -8,6 +8,7 @@ import {
   GuestConfigReply,
   GuestStateReply,
   NodeGuestsReply,
+  NodeVmStatesReply,
   PendingReply,
   SnapshotsReply,
 } from '../replies/guest.ts'
@@ -21,6 +22,9 @@ export const guestReads = ({ api, read }: Client) => ({
   /** The VMs or containers of one node. Unlike `resources`, it has the name of a new guest at once. */
   nodeGuests: (node: string, kind: GuestRef['kind'], options?: CallOptions) =>
     read(NodeGuestsReply, api(options).nodes.$(node)[kind].$get()),
+  /** Like `nodeGuests`, with QEMU's own word for each VM. The node asks every VM, and waits 3 s for one that is silent. */
+  nodeVmStates: (node: string, options?: CallOptions) =>
+    read(NodeVmStatesReply, api(options).nodes.$(node).qemu.$get({ full: true })),
   guestConfig: (guest: GuestRef, options?: CallOptions) =>
     read(GuestConfigReply, guestAt(api(options), guest).config.$get()),
   guestState: (guest: GuestRef, options?: CallOptions) =>

@@ -36,6 +36,9 @@ export interface GuestState {
 }
 
 /** Proxmox calls each VM with a process `running`; whether it works shows in `qmpstatus`. */
+const refineStatus = (status: GuestStatus, qmpstatus: string): GuestStatus =>
+  status === 'running' && qmpstatus !== '' ? GuestStatus.parse(qmpstatus) : status
+
 export const GuestStateReply: z.ZodType<GuestState> = z
   .object({
     status: GuestStatus,
@@ -48,7 +51,7 @@ export const GuestStateReply: z.ZodType<GuestState> = z
   .transform(({ status, qmpstatus, ha, ...row }) =>
     present({
       ...row,
-      status: status === 'running' && qmpstatus !== '' ? GuestStatus.parse(qmpstatus) : status,
+      status: refineStatus(status, qmpstatus),
       haManaged: ha?.managed ?? false,
     }),
   )
@@ -61,6 +64,12 @@ export const NodeGuestsReply = z.array(
     uptime: Num.default(0),
     lock: z.string().optional(),
   }),
+)
+
+export const NodeVmStatesReply = z.array(
+  NodeGuestsReply.element
+    .extend({ qmpstatus: z.string().default('') })
+    .transform(({ qmpstatus, ...row }) => ({ ...row, status: refineStatus(row.status, qmpstatus) })),
 )
 
 /** A setting that a running guest does not have yet: it takes effect with the next start. */

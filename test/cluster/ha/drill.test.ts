@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { words } from '../../../src/app/runtime.ts'
 import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
 import { type Prediction, predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
+import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
 import { type CheckCode, checkNodeFault, type NodeFaultFacts } from '../../../src/features/drills/check.ts'
 import { correctMeasurement, judgeGuest, measureGuest } from '../../../src/features/drills/downtime.ts'
 import { findStopReason, hasRecovered } from '../../../src/features/drills/job/measure.ts'
@@ -36,6 +37,7 @@ function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
       site: of,
       impact: predictNodeLoss(of, { node: 'pve1', kind }),
       lrm: 'active',
+      haVerdict: judgeHa([]),
       hasWakeAddress: true,
       cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} },
       hasServices: true,
@@ -59,6 +61,12 @@ const codesOf = (of: NodeFaultFacts, result = 'fail') =>
 
 test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
   ['all is well', {}, []],
+  ['HA has no manager', { haVerdict: { ...judgeHa([]), manager: { verdict: 'missing' } } }, ['ha-works']],
+  [
+    'the HA service of another node is dead',
+    { haVerdict: { ...judgeHa([]), lrms: new Map([['pve2', { verdict: 'dead' }]]) } },
+    ['ha-works'],
+  ],
   ['reboot under conditional moves nothing', { kind: 'reboot' }, ['moves-nothing']],
   ['unless that is the hypothesis', { kind: 'reboot', expectsNothing: true }, []],
   [

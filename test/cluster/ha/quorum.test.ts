@@ -4,6 +4,7 @@ import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
 import { predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import { describeQuorum } from '../../../src/cluster/ha/prediction/outlook.ts'
 import { computeQuorum, parseQdevice } from '../../../src/cluster/ha/quorum.ts'
+import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
 import { checkNodeFault } from '../../../src/features/drills/check.ts'
 import { en } from '../../../src/text/en.ts'
 
@@ -131,6 +132,7 @@ const noOtherFacts = {
   lrm: 'active',
   hasWakeAddress: true,
   cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} },
+  haVerdict: judgeHa([]),
   hasServices: false,
   tasks: [],
   jobs: [],

@@ -3,6 +3,7 @@ import type { ClusterModel, ModelGuest } from '../../../src/cluster/ha/cluster-m
 import type { Prediction } from '../../../src/cluster/ha/prediction/impact.ts'
 import { predictStorageLoss, storageImpact } from '../../../src/cluster/ha/prediction/storage-cut.ts'
 import { listStoragesLostWith } from '../../../src/cluster/storage/storage-cut.ts'
+import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
 import { checkStorageFault } from '../../../src/features/drills/check.ts'
 import { judgeGuest, measureGuest } from '../../../src/features/drills/downtime.ts'
 import { findStopReason } from '../../../src/features/drills/job/measure.ts'
@@ -92,6 +93,7 @@ function checks(guests: ModelGuest[], more: object = {}) {
       impact: storageImpact(of, { ...about, node: 'pve1' }),
       cut: about,
       lrm: 'active',
+      haVerdict: judgeHa([]),
       hasServices: true,
       cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} } as const,
     },

@@ -12,7 +12,12 @@ afterEach(() => vi.useRealTimers())
 const realCluster = { everyMs: 1050, hasRealClock: true }
 
 /** An observer of a cluster that notes each request. The guests 1 to 30 run on pve2. */
-function observe(seen: WatcherSnapshot | undefined, polling = realCluster, nodeTime = () => 1000) {
+function observe(
+  seen: WatcherSnapshot | undefined,
+  polling = realCluster,
+  nodeTime = () => 1000,
+  tasks: object[] = [],
+) {
   const asked: string[] = []
   const answer = (name: string, value: unknown) => async () => {
     asked.push(name)
@@ -20,7 +25,7 @@ function observe(seen: WatcherSnapshot | undefined, polling = realCluster, nodeT
   }
   const proxmox = {
     nodeTime: answer('time', nodeTime),
-    clusterTasks: answer('tasks', []),
+    clusterTasks: answer('tasks', tasks),
     guestState: answer('state', { status: 'running', uptime: 5 }),
     clusterStatus: answer('look', { members: [{ name: 'pve2', online: true }] }),
     haStatus: answer('look', []),
@@ -48,6 +53,22 @@ test('with a watcher a drill sends less than one request a second, and still see
   const snapshot = await observer.takeSnapshot()
   expect(Object.keys(snapshot.running)).toHaveLength(30)
   expect(snapshot.now).toBeCloseTo(1000, -1)
+})
+
+test('a guest whose start task still runs or has failed has not recovered', async () => {
+  const start = { type: 'qmstart', node: 'pve2', starttime: 990 }
+  const tasks = [
+    { ...start, id: '1' },
+    { ...start, id: '2', exit: 'got timeout' },
+    { ...start, id: '3', exit: 'OK' },
+  ]
+  const seen = { quorate: true, online: ['pve2'], leaving: [], services }
+  const { observer } = observe(seen, { ...realCluster, everyMs: 0 }, () => 1000, tasks)
+
+  for (let round = 0; round < 200; round++) await observer.takeSnapshot()
+
+  const { running } = await observer.takeSnapshot()
+  expect(Object.keys(services).filter((sid) => !running[sid])).toEqual(['vm:1', 'vm:2'])
 })
 
 test('without a watcher it reads the cluster itself', async () => {

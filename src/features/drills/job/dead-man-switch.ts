@@ -1,3 +1,4 @@
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { pause } from '../../../core/pause.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import { readSnapshot } from './observe.ts'
@@ -100,8 +101,7 @@ export async function restoreWhileRedisFails({ redis, hasEnded, about, restore, 
   }
 }
 
-function answerInTime<T>(answer: Promise<T>): Promise<T | 'no-answer'> {
-  const giveUp = () => 'no-answer' as const
-  const timeout = pause(answerWithinMs, new AbortController().signal).then(giveUp)
-  return Promise.race([answer.catch(giveUp), timeout])
+async function answerInTime<T>(answer: Promise<T>): Promise<T | 'no-answer'> {
+  const timeout = pause(answerWithinMs, new AbortController().signal).then(() => 'no-answer' as const)
+  return (await bestEffort(Promise.race([answer, timeout]), 'a failure is no answer either')) ?? 'no-answer'
 }

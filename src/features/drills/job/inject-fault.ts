@@ -2,6 +2,7 @@
 import { isSafeLoss, readCephLoss, requireSafeLoss } from '../../../cluster/ceph/loss.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { Refused } from '../../../core/errors.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { nameFaultTarget } from '../order.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
 import { readSnapshot } from './observe.ts'
@@ -55,7 +56,8 @@ export async function injectFault({ context, clockNode, nooutOwner }: Drill): Pr
   if (isCausedByProxmox(payload)) return { from, to: from, isCertain, isResumed }
 
   const latest = from + (drills.means(node).restore === 'redfish' ? redfishSeconds : deviceSeconds)
-  const readEnd = async () => Math.min(latest, await readTime().catch(() => latest))
+  const readEnd = async () =>
+    Math.min(latest, (await bestEffort(readTime(), 'the uncertainty grows instead')) ?? latest)
   const to = await step('inject', readEnd, 3)
   return { from, to, isCertain, isResumed }
 }
@@ -152,7 +154,7 @@ async function readLastHaReport({ payload: { node }, proxmox }: DrillContext): P
  * the node is restored, as far as that is possible without knowing how the cluster was before.
  */
 export async function undoUnrecordedFault(context: DrillContext): Promise<void> {
-  const faultAt = await findUnrecordedFault(context).catch(() => undefined)
+  const faultAt = await bestEffort(findUnrecordedFault(context), 'the job fails anyway, and its card reads the node')
   if (faultAt !== undefined) await undoFaultOnce(context)
 }
 

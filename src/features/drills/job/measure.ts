@@ -1,12 +1,13 @@
 /** The phase of a drill that watches the cluster from the fault until the guests have recovered. */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import type { StopAsked } from '../../../core/worker.ts'
 import { type GuestMeasurement, isMoving, measureGuest } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
 import { waitForStorageHold, waitForStorageLoss } from '../storage-fault.ts'
 import type { drillEn } from '../texts.ts'
 import type { InjectedFault } from './inject-fault.ts'
-import { maxBlindMs, type Snapshot, snapshotEveryMs } from './observe.ts'
+import { isStuck, maxBlindMs, type Snapshot, snapshotEveryMs } from './observe.ts'
 import type { Baseline, Drill, DrillContext } from './prepare.ts'
 import { hasRebooted } from './restore.ts'
 
@@ -104,7 +105,7 @@ async function observe(
   let reasonsInARow = 0
 
   async function observeOnce(): ReturnType<Judge> {
-    const snapshot = await observer.takeSnapshot().catch(() => undefined)
+    const snapshot = await bestEffort(observer.takeSnapshot(), 'a round without one counts as blind')
     if (snapshot) {
       sawClusterAt = performance.now()
       addSnapshot(drill, fault, measurements, previous, snapshot)
@@ -198,7 +199,7 @@ export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReas
   return recovering.length > 0 ? { code: 'unpredicted', about: recovering.join(', ') } : undefined
 }
 
-/** Whether the node is gone and every guest that moves runs elsewhere. */
+/** Whether the node is gone and every guest that moves runs elsewhere, or never will. */
 export function hasRecovered(baseline: Baseline, snapshot: Snapshot, lostAt: number | undefined): boolean {
   const { node, predictions, kind } = baseline.impact
   if (lostAt === undefined || (kind !== 'reboot' && snapshot.online.includes(node))) return false
@@ -208,7 +209,7 @@ export function hasRecovered(baseline: Baseline, snapshot: Snapshot, lostAt: num
     return running !== undefined && running.node !== node && snapshot.services[sid]?.state === 'started'
   }
   const moving = predictions.filter((guest) => isMoving(guest) && baseline.running[guest.sid] !== undefined)
-  return moving.every(runsElsewhere)
+  return moving.every((guest) => runsElsewhere(guest) || isStuck(snapshot, guest.sid))
 }
 
 /** The lines of the timeline: nodes and HA states that changed between two snapshots, named as Proxmox names them. */

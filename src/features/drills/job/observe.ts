@@ -1,4 +1,6 @@
-import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { type GuestCondition, isWorking, judgeGuest, markOpenStarts } from '../../../core/evidence/guest-condition.ts'
+import { isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { bestEffort, type Observed, observe } from '../../../core/evidence/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { isMissed } from '../../watch/nodes.ts'
 import { type ClusterSnapshot, isQuorate } from '../../watch/snapshot.ts'
@@ -18,13 +20,21 @@ export interface Snapshot {
   awaitingLock?: WatcherSnapshot['awaitingLock']
   /** Guests managed by HA, with their HA state. */
   services: Readonly<Record<string, { node: string; state: string }>>
-  /** Guests that their own node reports as running, with their uptime in seconds. */
+  /** Guests that were seen to work, with their uptime in seconds. */
   running: Readonly<Record<string, { node: string; uptime: number }>>
+  /** What the last question about each guest has shown. */
+  conditions?: Readonly<Record<string, Observed<GuestCondition>>>
   tasks: readonly ClusterTask[]
   /** When the node of the drill has booted last. It is unknown until the node has answered. */
   bootedAt?: number | undefined
   /** Whether the node reaches the storage that it loses in this drill. */
   storage?: { active: boolean; at: number } | undefined
+}
+
+/** HA sees a process and does nothing about such a guest, so a drill does not wait for it. */
+export function isStuck({ conditions }: Snapshot, sid: string): boolean {
+  const condition = conditions?.[sid]
+  return condition?.isKnown === true && (condition.value === 'halted' || condition.value === 'start-failed')
 }
 
 /** How often a phase takes a snapshot. */
@@ -39,7 +49,7 @@ interface Question {
   /** Asked again after this many rounds. */
   everyRounds: number
   /** Returns a promise only if there is something to ask now. */
-  ask(seen: WatcherSnapshot): Promise<void> | undefined
+  ask(seen: WatcherSnapshot): Promise<unknown> | undefined
   askedAt?: number
 }
 
@@ -55,6 +65,7 @@ export class ClusterObserver {
   readonly #questions: readonly Question[]
   readonly #tasks = new Map<string, ClusterTask>()
   readonly #running = new Map<string, { node: string; since: number }>()
+  readonly #conditions = new Map<string, Observed<GuestCondition>>()
   #bootedAt: number | undefined
   #storage: { active: boolean; at: number } | undefined
   #ownSnapshot: { snapshot: WatcherSnapshot; at: number } | undefined
@@ -85,7 +96,7 @@ export class ClusterObserver {
 
     if (performance.now() - this.#askedAt >= drills.polling.everyMs) {
       this.#askedAt = performance.now()
-      await this.#askNextQuestion(seen).catch(() => {})
+      await bestEffort(this.#askNextQuestion(seen), 'it is asked again, and only an answer counts')
     }
 
     const now = this.clock.now()
@@ -98,6 +109,7 @@ export class ClusterObserver {
       now,
       seenAt: this.clock.now(performance.now() - ageMs),
       running: Object.fromEntries(running),
+      conditions: Object.fromEntries(this.#conditions),
       tasks: [...this.#tasks.values()],
       bootedAt: this.#bootedAt,
       storage: this.#storage,
@@ -133,7 +145,8 @@ export class ClusterObserver {
       const answer = question.ask(seen)
       if (!answer) continue
       question.askedAt = now
-      return answer
+      await answer
+      return
     }
   }
 
@@ -161,15 +174,22 @@ export class ClusterObserver {
 
     const guest = unseen[this.#nextGuest % unseen.length]!
     this.#nextGuest += 1
-    return this.#askGuest(guest, seen)
+    return observe(this.#askGuest(guest, seen)).then((condition) => {
+      this.#conditions.set(guest.sid, condition)
+    })
   }
 
-  async #askGuest({ sid, vmid, kind }: WatchedGuest, seen: WatcherSnapshot): Promise<void> {
+  async #askGuest({ sid, vmid, kind }: WatchedGuest, seen: WatcherSnapshot): Promise<GuestCondition> {
     const node = this.#findNode(sid, seen)
     const request = this.#context.proxmox.guestState({ node, kind, vmid }, this.#requestOptions())
     const since = await this.#readStartTime(request, seen)
     const { status } = await request
-    if (status !== 'stopped' && status !== 'unknown') this.#running.set(sid, { node, since })
+    if (!isWorking({ status })) return judgeGuest({ status })
+
+    // Only a list that is newer than the process is sure to have its start.
+    const [guest] = markOpenStarts([{ vmid, node, status }], await this.#askTasks())
+    if (isWorking(guest!)) this.#running.set(sid, { node, since })
+    return judgeGuest(guest!)
   }
 
   #askBootTime(seen: WatcherSnapshot): Promise<void> | undefined {
@@ -197,10 +217,10 @@ export class ClusterObserver {
     this.#storage = { active, at }
   }
 
-  async #askTasks(): Promise<void> {
-    for (const task of await this.#context.proxmox.clusterTasks(this.#requestOptions())) {
-      this.#tasks.set(taskKey(task), task)
-    }
+  async #askTasks(): Promise<readonly ClusterTask[]> {
+    const tasks = await this.#context.proxmox.clusterTasks(this.#requestOptions())
+    for (const task of tasks) this.#tasks.set(taskKey(task), task)
+    return tasks
   }
 }
 
@@ -232,7 +252,7 @@ export function snapshotOfWatcher(cluster: ClusterSnapshot): WatcherSnapshot | u
   if (quorate === undefined || !ha || !status) return undefined
 
   // A node counts as online again only when HA has seen it too.
-  const online = status.members.filter((member) => member.online && !isMissed(manager?.nodes[member.name]))
+  const online = status.members.filter((member) => isUp(member) && !isMissed(manager?.nodes[member.name]))
   const snapshot: WatcherSnapshot = {
     quorate,
     online: online.map(({ name }) => name),

@@ -1,15 +1,17 @@
 /** The first phase of a drill, and the types that all later phases share. */
 import { reducesCopies } from '../../../cluster/ceph/loss.ts'
 import { type NooutOwner, setNoout } from '../../../cluster/ceph/noout.ts'
-import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { modelCluster } from '../../../cluster/ha/cluster-model.ts'
 import type { Impact } from '../../../cluster/ha/prediction/impact.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { Refused } from '../../../core/errors.ts'
+import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { expectNodeLoss } from '../../incidents/separate-expected.ts'
-import { describeCheck } from '../check.ts'
+import { describeCheck, listStartedAtBoot } from '../check.ts'
 import { type DowntimeProbes, startProbes } from '../downtime-probes.ts'
 import { FailedStarts } from '../failed-starts.ts'
 import type { DrillOrder } from '../order.ts'
@@ -51,6 +53,8 @@ export interface Prepared {
   withinSeconds: number
   /** Another node, whose clock dates the fault. */
   clockNode: string
+  /** The guests that are off and that the boot of the node may start. Earlier releases did not store them. */
+  onbootVmids?: number[]
 }
 
 /** What each phase of a running drill works with. */
@@ -103,7 +107,7 @@ async function readBaseline(context: DrillContext) {
 
   const { ha } = facts.look
   const running = ha.guests
-    .filter(({ template, status }) => !template && status === 'running')
+    .filter((guest) => !guest.template && isWorking({ status: guest.status }))
     .map((guest) => ({ sid: sidOf(guest), vmid: guest.vmid, kind: guest.kind, node: guest.node }))
   const clockNode = findOtherNode(ha.nodes, node)
 
@@ -119,7 +123,9 @@ async function readBaseline(context: DrillContext) {
   const guests = running.filter((guest) => guest.node === node)
   const changes = expectNodeLoss(impact, { storages: facts.cut?.gone })
   const stopsOsds = payload.kind !== 'storage' && reducesCopies(facts.cephLoss)
-  return { baseline, guests, withinSeconds, clockNode, changes, stopsOsds }
+  const startedAtBoot = payload.kind === 'storage' ? [] : listStartedAtBoot(modelCluster(facts.look), node)
+  const onbootVmids = startedAtBoot.map(({ sid }) => vmidOfSid(sid))
+  return { baseline, guests, withinSeconds, clockNode, onbootVmids, changes, stopsOsds }
 }
 
 async function testPowerDevice({ payload: { node }, drills, words }: DrillContext): Promise<void> {

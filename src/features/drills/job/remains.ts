@@ -1,5 +1,7 @@
 /** Tells people what a drill has left different from before, and what they have to do about it. */
+import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { describeReason, observe } from '../../../core/evidence/observed.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { nameFaultTarget } from '../order.ts'
 import type { DrillGuest, DrillResult } from '../report/report.ts'
@@ -14,19 +16,21 @@ export function listRemains(drill: Drill, guests: readonly DrillGuest[], result:
   const { restored, verification } = result
   if (!restored) return []
 
-  const { say, drills } = drill.context
-  const { impact, managed } = drill.baseline
+  const { say, drills, job } = drill.context
+  const { impact, managed, running } = drill.baseline
   const lines = [...(verification.failedStarts ?? [])]
   if (impact.storage === undefined) lines.push(...describeNodeRemains(drill, guests, { ...result, restored }))
   else lines.push(...describeStorageRemains(drill, impact.storage, { ...result, restored }))
 
   if (restored.by !== undefined) lines.push(say('handled', { by: drills.nameOf(restored.by), node: impact.node }))
 
+  if (verification.unread) lines.push(say('unverified', { reason: describeReason(verification.unread, job.language) }))
+
   const unsettledGuests = verification.missing.filter((id) => id !== nameFaultTarget(impact))
   if (unsettledGuests.length > 0) lines.push(say('unsettled', { what: unsettledGuests.join(', ') }))
 
   for (const sid of unsettledGuests) {
-    const needsManualStart = !managed.includes(sid) && verification.ends[sid] === undefined
+    const needsManualStart = sid in running && !managed.includes(sid) && verification.ends[sid] === undefined
     if (needsManualStart) lines.push(startLine(sid, say))
   }
   return lines
@@ -98,8 +102,8 @@ export async function listLeftovers(
 
   for (const { sid, vmid, kind } of guestsWithoutHa(prepared)) {
     // A guest whose state cannot be read is on a node that is not back.
-    const state = await proxmox.guestState({ node, kind, vmid }, { avoid: [node] }).catch(() => undefined)
-    if (state?.status !== 'running') lines.push(startLine(sid, say))
+    const state = await observe(proxmox.guestState({ node, kind, vmid }, { avoid: [node] }))
+    if (!state.isKnown || !isWorking(state.value)) lines.push(startLine(sid, say))
   }
   return lines
 }

@@ -1,4 +1,5 @@
 /** The phase of a drill that brings the broken node back, and asks a person for help if it cannot. */
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import type { InjectedFault } from './inject-fault.ts'
 import type { Measurements } from './measure.ts'
 import { maxBlindMs, type Snapshot, snapshotEveryMs } from './observe.ts'
@@ -58,7 +59,7 @@ async function waitUntilDown(
   let sawClusterAt = performance.now()
 
   async function checkNode(): Promise<'down' | 'still-up' | undefined> {
-    const snapshot = await observer.takeSnapshot().catch(() => undefined)
+    const snapshot = await bestEffort(observer.takeSnapshot(), 'a round without one counts as blind')
     if (!snapshot) return performance.now() - sawClusterAt > maxBlindMs ? 'down' : undefined
 
     sawClusterAt = performance.now()
@@ -90,7 +91,7 @@ async function waitUntilBack({ context, observer }: Drill, firstUndo: UndoResult
   let now = 0
 
   async function checkNode(): Promise<Restored | undefined> {
-    const snapshot = await observer.takeSnapshot().catch(() => undefined)
+    const snapshot = await bestEffort(observer.takeSnapshot(), 'a round without one counts as blind')
     if (snapshot) {
       now = snapshot.now
       waitingSince ??= now

@@ -1,9 +1,23 @@
 /** The phase of a drill that waits until the cluster is as it was before the fault. */
+import { isChanging, readConditions } from '../../../cluster/guests/guest-states.ts'
+import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import type { UnwantedGuest } from '../../../cluster/nodes/onboot.ts'
+import {
+  bestEffort,
+  type Conclusion,
+  conclude,
+  known,
+  type Observed,
+  observe,
+  type Reason,
+  unobserved,
+} from '../../../core/evidence/observed.ts'
 import { correctMeasurement } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
 import { verifyStorage } from '../storage-fault.ts'
 import type { Measurements } from './measure.ts'
-import { type Snapshot, snapshotEveryMs } from './observe.ts'
+import { isStuck, type Snapshot, snapshotEveryMs } from './observe.ts'
+import { stopGuestsStartedAtBoot } from './onboot-guests.ts'
 import type { Drill, WatchedGuest } from './prepare.ts'
 import { startGuestsWithoutHa } from './restart-guests.ts'
 import type { Restored } from './restore.ts'
@@ -14,13 +28,22 @@ export interface Verification {
   at: number
   /** What is not as before: guests by their HA id, the node, or its storage. */
   missing: string[]
+  /** Why a part of the cluster could not be read. An empty `missing` proves nothing then. */
+  unread?: Reason | undefined
+  /** The names of the guests that the boot has started, and that are off again. */
+  stoppedAgain?: string[]
   /** A sentence for each start that failed, with its reason. @default [] */
   failedStarts?: string[]
   /** Where each guest runs, and since when. */
   ends: Record<string, { node: string; since: number }>
 }
 
+/** Only `clear` means "as before". */
+export const concludeDrill = ({ missing, unread }: Verification): Conclusion<string> =>
+  conclude(known(missing), unread ? { isKnown: false, reason: unread } : known([]))
+
 const timeoutMs = 15 * 60_000
+const lastLookWithinMs = 60_000
 /** More than a node does during a drill, even with a hundred guests. */
 const maxTasks = 1000
 
@@ -41,10 +64,12 @@ export async function verify(
 
   const failedStarts = await startGuestsWithoutHa(drill)
   const failedSids = failedStarts.map(({ sid }) => sid)
+  const unwanted = await stopGuestsStartedAtBoot(drill)
   const ofGuests = await step('verify', () => waitUntilAsBefore(drill, restored, failedSids))
 
   const isStorageDrill = payload.storage !== undefined
-  const verification = isStorageDrill ? await step('verify', () => verifyStorage(drill, ofGuests), 3) : ofGuests
+  const awaited = isStorageDrill ? await step('verify', () => verifyStorage(drill, ofGuests), 3) : ofGuests
+  const verification = await step('verify', () => takeLastLook(drill, awaited, unwanted), 4)
 
   const corrected = await step('verify', () => correctMeasurements(drill, measurements, verification), 2)
   return { verification, measurements: corrected }
@@ -55,20 +80,26 @@ async function waitUntilAsBefore(
   restored: Restored,
   failedSids: readonly string[],
 ): Promise<Verification> {
-  let missing: string[] = []
+  let found: Pick<Verification, 'missing' | 'unread'> = { missing: [], unread: unobserved('no-answer').reason }
   let lastSnapshot: Snapshot | undefined
 
   async function checkCluster(): Promise<'done' | undefined> {
-    const snapshot = await drill.observer.takeSnapshot().catch(() => undefined)
-    if (!snapshot) return undefined
+    const reading = await observe(drill.observer.takeSnapshot())
+    if (!reading.isKnown) {
+      found = { missing: [], unread: reading.reason }
+      return undefined
+    }
 
+    const snapshot = reading.value
+    const missing = findMissing(drill, snapshot)
     lastSnapshot = snapshot
-    missing = findMissing(drill, snapshot)
+    found = restored.node === 'still-down' ? { missing } : separateUnread(missing, snapshot)
     await drill.failedStarts.announceTasks(snapshot)
 
     // Waiting helps neither a node that has not come back, nor a guest that nothing will start again.
     if (restored.node === 'still-down') return 'done'
-    const staysDown = (sid: string): boolean => failedSids.includes(sid) || snapshot.services[sid]?.state === 'error'
+    const staysDown = (sid: string): boolean =>
+      failedSids.includes(sid) || isStuck(snapshot, sid) || snapshot.services[sid]?.state === 'error'
 
     // Until the node has its lock again, HA does not manage the guests that failed back, and another drill is refused.
     const isHaReady = !snapshot.awaitingLock?.includes(drill.context.payload.node)
@@ -80,10 +111,54 @@ async function waitUntilAsBefore(
   const running = Object.entries(lastSnapshot?.running ?? {})
   return {
     at,
-    missing,
+    ...found,
     failedStarts: drill.failedStarts.lines,
     ends: Object.fromEntries(running.map(([sid, { node, uptime }]) => [sid, { node, since: at - uptime }])),
   }
+}
+
+/** A guest that could not be asked about is not known to be missing. */
+function separateUnread(
+  unseen: readonly string[],
+  { conditions = {} }: Snapshot,
+): Pick<Verification, 'missing' | 'unread'> {
+  const failure = unseen.map((sid) => conditions[sid]).find((condition) => condition?.isKnown === false)
+  return { missing: unseen.filter((sid) => conditions[sid]?.isKnown !== false), unread: failure?.reason }
+}
+
+/** The observer stops asking about a guest that it has seen working, and never asks about those that were off. */
+async function takeLastLook(
+  { context, onbootVmids = [] }: Drill,
+  found: Verification,
+  unwanted: Observed<UnwantedGuest[]>,
+): Promise<Verification> {
+  const vmids = [...Object.keys(found.ends).map(vmidOfSid), ...onbootVmids]
+  const read = () => readConditions(context.proxmox, vmids)
+  const readSettled = async () => {
+    const guests = await read()
+    return [...guests.values()].some((guest) => isChanging(guest) || guest.condition === 'unknown') ? undefined : guests
+  }
+  const settling = context.until(readSettled, { everyMs: 1000, withinMs: lastLookWithinMs })
+  const guests = await observe(settling.then((settled) => settled ?? read()))
+  if (!guests.isKnown) return { ...found, unread: guests.reason }
+
+  const missing = new Set(found.missing)
+  const ends = { ...found.ends }
+  let unread = unwanted.isKnown ? found.unread : unwanted.reason
+  for (const vmid of vmids) {
+    const guest = guests.value.get(vmid)
+    const conditionBefore = onbootVmids.includes(vmid) ? 'stopped' : 'works'
+    if (!guest || guest.condition === 'unknown') {
+      unread ??= unobserved('no-answer').reason
+    } else if (guest.condition !== conditionBefore) {
+      missing.add(sidOf(guest))
+      delete ends[sidOf(guest)]
+    }
+  }
+
+  const asked = unwanted.isKnown ? unwanted.value : []
+  const stopped = asked.filter(({ vmid }) => guests.value.get(vmid)?.condition === 'stopped')
+  return { ...found, missing: [...missing], ends, unread, stoppedAgain: stopped.map(({ name }) => name) }
 }
 
 function findMissing({ baseline: { impact }, guests }: Drill, snapshot: Snapshot): string[] {
@@ -110,7 +185,10 @@ async function correctMeasurements(
   { ends }: Verification,
 ): Promise<Measurements> {
   const since = Math.floor(baseline.at) - 1
-  const tasks = await proxmox.tasks(payload.node, { source: 'all', since, limit: maxTasks }).catch(() => undefined)
+  const tasks = await bestEffort(
+    proxmox.tasks(payload.node, { source: 'all', since, limit: maxTasks }),
+    'the times keep their uncertainty',
+  )
   if (!tasks) return measurements
 
   const guests = { ...measurements.guests }

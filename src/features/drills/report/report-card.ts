@@ -1,9 +1,10 @@
 import { describeTarget } from '../../../cluster/guests/prediction.ts'
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
+import { known } from '../../../core/evidence/observed.ts'
 import { shortJobId } from '../../../core/job-id.ts'
 import { fill } from '../../../core/language.ts'
-import type { AttachedFile, Field, Message } from '../../../core/message.ts'
+import { type AttachedFile, type Field, type Message, optionalField } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import { formatDay, formatDuration, moment, plainMoments } from '../../../core/time.ts'
 import type { Outcome } from '../../../core/worker.ts'
@@ -132,6 +133,9 @@ function titleDetail(report: DrillReport, words: Words): string {
   return fill(longest.sid.startsWith('ct:') ? texts.containerRecovered : texts.recovered, { name: longest.name, time })
 }
 
+const describeStoppedAgain = ({ stoppedAgain = [] }: DrillReport, words: Words): Field[] =>
+  optionalField(words.ha.drill.labels.stoppedAgain, stoppedAgain.join(', '))
+
 /** The end of the job's own card. */
 export function reportOutcome(report: DrillReport, words: Words): Outcome {
   const fields = report.guests.map(({ name, sid, ...guest }): Field => {
@@ -140,12 +144,15 @@ export function reportOutcome(report: DrillReport, words: Words): Outcome {
     return badVerdicts.includes(guest.verdict) ? { ...field, tone: 'bad' } : asDetail(field)
   })
 
+  fields.push(...describeStoppedAgain(report, words))
+
   const warnings: string[] = []
   if (report.stop !== undefined) warnings.push(report.stop)
   warnings.push(...(report.left ?? []))
   if (report.verdict === 'failed' && warnings.length === 0) warnings.push(words.ha.drill.details.notAsPredicted)
 
-  return { values: { title: reportTitle(report, words) }, fields, warnings }
+  // What could not be read is among the warnings, and such a drill has not passed.
+  return { verified: known(report.verdict), values: { title: reportTitle(report, words) }, fields, warnings }
 }
 
 /**
@@ -183,6 +190,7 @@ function reportFields(report: DrillReport, reader: ReportReader, history: readon
 
   if (report.stop !== undefined) fields.push({ name: labels.stopped, value: report.stop })
   for (const value of report.left ?? []) fields.push({ name: labels.left, value })
+  fields.push(...describeStoppedAgain(report, words))
 
   const incidents = { name: labels.incidents, value: incidentsText(report, words) }
   fields.push(report.answered?.length ? incidents : asDetail(incidents))

@@ -6,7 +6,7 @@ import type { Measurements, StopReason } from '../job/measure.ts'
 import type { Drill } from '../job/prepare.ts'
 import { listRemains } from '../job/remains.ts'
 import type { Restored } from '../job/restore.ts'
-import type { Verification } from '../job/verify.ts'
+import { concludeDrill, type Verification } from '../job/verify.ts'
 import { nameFaultTarget } from '../order.ts'
 import { reportCard, reportFiles, reportHeading } from './report-card.ts'
 import { describePicture, drillPicture } from './report-picture.ts'
@@ -63,6 +63,8 @@ export interface DrillReport {
   guests: DrillGuest[]
   /** At the end everything was as before. */
   settled: boolean
+  /** The guests that were off, were started by the boot of the node, and are off again. */
+  stoppedAgain?: string[] | undefined
   timeline: { at: number; what: string }[]
   /** The incidents that it did not predict, and after how many seconds each was acknowledged. */
   answered?: { incident: string; ackSeconds?: number }[]
@@ -81,6 +83,8 @@ export interface DrillResult {
   verification: Verification
 }
 
+const lastTimelineLines = { clear: 'as before', problems: 'not as before', unknown: 'state unknown' }
+
 /** Whatever is not as before opens an incident within this time. */
 const incidentWithinMs = 5000
 
@@ -91,7 +95,7 @@ export async function reportDrill(drill: Drill, result: DrillResult): Promise<Dr
   const { verification } = result
 
   const report = await step('report', async () => {
-    const isAsBefore = verification.missing.length === 0
+    const isAsBefore = concludeDrill(verification).verdict === 'clear'
     await context.endExpectation({ succeeded: isAsBefore })
     const hasIncident = async () => ((await drills.incidentsOf(job.cluster, job.id)).length > 0 ? true : undefined)
     if (!isAsBefore) await until(hasIncident, { everyMs: 250, withinMs: incidentWithinMs })
@@ -133,7 +137,7 @@ function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<Dr
 
   const measurements = drill.probes.addTo(result.measurements)
   const guests = buildGuests(drill, result, measurements.guests)
-  const settled = verification.missing.length === 0
+  const { verdict } = concludeDrill(verification)
   const backAt = restored?.node === 'back' ? restored.at : undefined
 
   const timeline = [...measurements.timeline]
@@ -141,7 +145,7 @@ function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<Dr
     const what = storage === undefined ? `${node} online` : `${nameFaultTarget(baseline.impact)} active`
     timeline.push({ at: backAt, what })
   }
-  timeline.push({ at: verification.at, what: settled ? 'as before' : 'not as before' })
+  timeline.push({ at: verification.at, what: lastTimelineLines[verdict] })
 
   return {
     id: context.job.id,
@@ -156,7 +160,8 @@ function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<Dr
     stop: measurements.stop && describeStop(measurements.stop, context),
     left: listRemains(drill, guests, result),
     guests,
-    settled,
+    settled: verdict === 'clear',
+    stoppedAgain: verification.stoppedAgain,
     timeline,
     answered,
     mttaSeconds: meanSeconds(answered.flatMap(({ ackSeconds }) => ackSeconds ?? [])),
@@ -180,8 +185,11 @@ function judgeDrill({ measurements, restored, verification }: DrillResult, guest
   if (restored?.node === 'still-down') return 'failed'
   if (measurements.stop) return 'stopped'
 
+  const end = concludeDrill(verification).verdict
+  if (end === 'unknown') return 'stopped'
+
   const wentAsPredicted = guests.every(({ verdict }) => verdict === 'as-predicted' || verdict === 'in-place')
-  return wentAsPredicted && verification.missing.length === 0 ? 'passed' : 'failed'
+  return wentAsPredicted && end === 'clear' ? 'passed' : 'failed'
 }
 
 function buildGuests(drill: Drill, result: DrillResult, measurements: Measurements['guests']): DrillGuest[] {
@@ -191,6 +199,13 @@ function buildGuests(drill: Drill, result: DrillResult, measurements: Measuremen
   return ranBefore.map((prediction): DrillGuest => {
     const { sid, name, from, outcome, to, possibleTargets, home } = prediction
     const { downUncertainty: _, ...measured } = measurements[sid] ?? {}
+    const verdict = judgeGuestAtEnd(prediction, measured, result, withinSeconds)
+    // Its start task may have succeeded, but its downtime has not ended.
+    if (verdict === 'not-back') {
+      delete measured.upAt
+      delete measured.downSeconds
+    }
+
     return {
       sid,
       name,
@@ -198,7 +213,7 @@ function buildGuests(drill: Drill, result: DrillResult, measurements: Measuremen
       predicted: { outcome, within: withinSeconds, to, possibleTargets, home },
       ...measured,
       end: result.verification.ends[sid]?.node,
-      verdict: judgeGuestAtEnd(prediction, measured, result, withinSeconds),
+      verdict,
     }
   })
 }
@@ -214,7 +229,8 @@ function judgeGuestAtEnd(
   const isStillDown = verification.missing.includes(prediction.sid) && !verification.ends[prediction.sid]
   if (restored.node === 'back' && isStillDown) return 'not-back'
 
-  // In a drill that was ended early, a guest that had not moved yet is not judged.
-  if (measurements.stop !== undefined && measured.to === undefined) return 'unknown'
+  // In a drill that was ended early, a guest that had not moved yet is not judged. Nor is one that could not be read.
+  const isIncomplete = measurements.stop !== undefined || verification.unread !== undefined
+  if (isIncomplete && measured.to === undefined) return 'unknown'
   return judgeGuest(prediction, measured, withinSeconds)
 }

@@ -58,9 +58,12 @@ export function reasonsAgainst(plan: DrillPlan, approved: ApprovedEffects, { ha 
     })
 }
 
-/** An open incident is never accepted in advance. Which node runs the HA manager changes by itself and does no harm. */
+/**
+ * An open incident is never accepted in advance. Which node runs the HA manager changes by itself and does no harm, and the drill
+ * undoes a start at boot.
+ */
 const isAccepted = (code: CheckCode, approved: ApprovedEffects): boolean =>
-  code === 'master' || (code !== 'incidents' && approved.warnings.includes(code))
+  code === 'master' || code === 'onboot' || (code !== 'incidents' && approved.warnings.includes(code))
 
 /** The maintenance windows of a cluster that are open now. */
 export const findOpenWindows = (

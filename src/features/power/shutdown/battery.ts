@@ -2,7 +2,7 @@
 import type { Power, UpsStatus } from '../power.ts'
 
 const defaultForceAfterMs = 120_000
-/** The nodes need about this long to switch off. Quorum cannot measure that, since they stop answering first. */
+/** The nodes need about this long to switch off. A measured shutdown lacks that time if Quorum went down with its node. */
 export const nodeReserveSeconds = 60
 /** However little is left, a guest gets this long to write its data. */
 const shortestGraceSeconds = 20

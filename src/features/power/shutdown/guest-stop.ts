@@ -1,6 +1,7 @@
 /** The requests that stop one guest, and what has come of them. */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
 import { Refused } from '../../../core/errors.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import type { Params } from '../../../proxmox/port.ts'
 import { parseUpid } from '../../../proxmox/tasks/upid.ts'
 import type { RunningGuest, Sighting } from './read-guests.ts'
@@ -75,7 +76,9 @@ function send(
 export async function wasStoppedByForce({ proxmox }: ShutdownContext, stop: GuestStop): Promise<boolean> {
   const { guest, request } = stop
   const filter = { source: 'all', vmid: guest.vmid, since: request?.atSeconds ?? stop.turnAtSeconds ?? 0 } as const
-  const tasks = await proxmox.tasks(guest.node, filter, { timeoutMs }).catch(() => [])
+  const tasks =
+    (await bestEffort(proxmox.tasks(guest.node, filter, { timeoutMs }), 'no card says that a guest was not forced')) ??
+    []
 
   return tasks.some(({ type, starttime, endtime = starttime }) => {
     if (type === taskType(guest, 'stop')) return true

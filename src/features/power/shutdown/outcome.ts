@@ -2,6 +2,7 @@
 import { listNames } from '../../../cluster/guests/selection.ts'
 import { findArming } from '../../../cluster/ha/arming.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
+import { bestEffort, known, observe } from '../../../core/evidence/observed.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
 import { commandButton, type Field, type Tone } from '../../../core/message.ts'
 import { formatDuration } from '../../../core/time.ts'
@@ -28,6 +29,10 @@ const endTones: Record<NodeEnd, Tone> = {
   'still-on': 'bad',
   'not-commanded': 'bad',
   booted: 'warning',
+  'has-power': 'bad',
+  absent: 'unknown',
+  'absent-on': 'bad',
+  'absent-off': 'off',
 }
 
 const timeoutMs = 5000
@@ -40,10 +45,11 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
   const leftVmids = new Set(result.leftVmids)
   const stopped = record.guests.filter(({ vmid, stoppedAtSeconds }) => stoppedAtSeconds && !leftVmids.has(vmid))
   const forced = stopped.filter(({ wasForced }) => wasForced)
+  const withoutCommand = listNodes('not-commanded', 'absent', 'absent-on', 'absent-off')
 
   const fields: Field[] = [
     { name: say('guests'), value: say('guestsStopped', { count: stopped.length }) },
-    { name: say('nodes'), value: say('nodesCommanded', { count: ends.length - listNodes('not-commanded').length }) },
+    { name: say('nodes'), value: say('nodesCommanded', { count: ends.length - withoutCommand.length }) },
     ...ends.map(([name, end]) => ({ name, value: say(`node-${end}`), tone: endTones[end] })),
   ]
   if (record.haChange !== 'none') fields.push(asDetail({ name: 'HA', value: say(`ha-${record.haChange}`) }))
@@ -56,12 +62,18 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
   const warnings = [...result.warnings]
   if (forced.length > 0) warnings.push(say('forced', { guests: listNames(forced, words) }))
 
-  const running = listNodes('still-on', 'not-commanded', 'booted')
-  const unknown = listNodes('unknown')
+  const running = listNodes('still-on', 'not-commanded', 'booted', 'has-power', 'absent-on')
+  const unknown = listNodes('unknown', 'unseen', 'absent')
   const doubtful = [...running, ...unknown]
   if (doubtful.length > 0) warnings.push(say('checkNodes', { nodes: doubtful.join(', ') }))
 
-  const outcome: Outcome = { values: { cluster: job.cluster }, fields, warnings, actions: [startButton(context)] }
+  const outcome: Outcome = {
+    verified: known(result.ends),
+    values: { cluster: job.cluster },
+    fields,
+    warnings,
+    actions: [startButton(context)],
+  }
   if (unknown.length > 0) outcome.title = say('titleUnknown', { cluster: job.cluster, nodes: unknown.join(', ') })
   if (running.length > 0) outcome.title = say('titlePartly', { cluster: job.cluster, nodes: running.join(', ') })
   return outcome
@@ -75,15 +87,23 @@ export async function describeEarlyEnd(
   const { say, job } = context
   const values = { cluster: job.cluster }
   const title = say(`title-${reason}`, values)
-  if (record?.shown.job !== job.id) return { title, warnings: [say('nothingChanged')] }
+  // These cards claim no more than why the job has ended, and each has a warning.
+  const verified = known(reason)
+  if (record?.shown.job !== job.id) return { verified, title, warnings: [say('nothingChanged')] }
 
   const actions = record.phase === 'started' ? [] : [startButton(context)]
   const hasCommandedAll = record.nodes.every(({ commandedAtMs }) => commandedAtMs !== undefined)
   if (hasCommandedAll) {
     const fields = [{ name: say('nodes'), value: say('nodesUnwatched') }]
-    return { title: say('titleInterrupted', values), fields, warnings: [await describeNodesNow(context)], actions }
+    return {
+      verified,
+      title: say('titleInterrupted', values),
+      fields,
+      warnings: [await describeNodesNow(context)],
+      actions,
+    }
   }
-  if (record.phase === 'started') return { title, warnings: [say('startedSince')] }
+  if (record.phase === 'started') return { verified, title, warnings: [say('startedSince')] }
 
   const stoppedCount = record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds !== undefined).length
   const commanded = record.nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined).map(({ name }) => name)
@@ -93,13 +113,13 @@ export async function describeEarlyEnd(
     { name: say('guests'), value: say('guestsAsked', { asked: stoppedCount, count: record.guests.length }) },
     { name: say('nodes'), value: nodesText },
   ]
-  return { title, fields, warnings: [say('nextSteps')], actions }
+  return { verified, title, fields, warnings: [say('nextSteps')], actions }
 }
 
 /** A node may have missed its command, or have reset itself, while nobody watched. */
 async function describeNodesNow({ proxmox, say }: ShutdownContext): Promise<string> {
-  const running = await proxmox.reachableNodes({ timeoutMs }).catch(() => [])
-  return running.length > 0 ? say('nodesRunNow', { nodes: running.join(', ') }) : say('leftUnknown')
+  const running = await observe(proxmox.reachableNodes({ timeoutMs }))
+  return running.isKnown ? say('nodesRunNow', { nodes: running.value.join(', ') }) : say('leftUnknown')
 }
 
 const startButton = ({ say }: ShutdownContext) => commandButton('cluster start', say('startButton'))
@@ -126,21 +146,20 @@ export async function listLeftovers(
   if (!beginning) return []
 
   const [resources, entries, flags] = await Promise.all([
-    withCurrentGuests(proxmox)
-      .resources({ timeoutMs })
-      .catch(() => undefined),
-    proxmox.haStatus({ timeoutMs }).catch(() => []),
-    proxmox.cephFlags({ timeoutMs }).catch((): string[] => []),
+    observe(withCurrentGuests(proxmox).resources({ timeoutMs })),
+    observe(proxmox.haStatus({ timeoutMs })),
+    bestEffort(proxmox.cephFlags({ timeoutMs }), 'it fails without Ceph, and the journal lists the writes'),
   ])
   const ranVmids = new Set(beginning.result.runningVmids)
-  const off = resources?.guests.filter(({ vmid, status }) => ranVmids.has(vmid) && status === 'stopped') ?? []
-  const setFlags = shutdownFlags.filter((flag) => flags.includes(flag))
+  const guests = resources.isKnown ? resources.value.guests : []
+  const off = guests.filter(({ vmid, status }) => ranVmids.has(vmid) && status === 'stopped')
+  const setFlags = shutdownFlags.filter((flag) => flags?.includes(flag))
 
   const lines: string[] = []
-  if (!resources) lines.push(say('leftUnknown'))
+  if (!resources.isKnown || !entries.isKnown) lines.push(say('leftUnknown'))
   if (off.length > 0) lines.push(say('leftOff', { guests: listNames(off, words) }))
   if ('ha' in results && !('guests' in results)) lines.push(say('leftStopping'))
-  if (findArming(entries).mode !== undefined) lines.push(say('leftDisarmed'))
+  if (entries.isKnown && findArming(entries.value).mode !== undefined) lines.push(say('leftDisarmed'))
   if ('guests' in results && setFlags.length > 0) lines.push(`Ceph: ${say('flagsSet', { flags: setFlags.join(', ') })}`)
   if ('nodes' in results) lines.push(say('leftNodes'))
   return [...lines, say('nextSteps')]

@@ -1,6 +1,7 @@
 /** Reads guests from their nodes, because the list of the cluster shows a start or stop up to 10 s late. */
 import { parseStartup } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import { bestEffort, observe } from '../../../core/evidence/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, GuestConfig, GuestRef, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedGuest } from '../shutdown-record.ts'
@@ -41,11 +42,13 @@ export async function lookAtGuests(proxmox: Proxmox, guests: readonly GuestRef[]
   const sightings = new Map<number, Sighting>()
   await requestEach([...guestsByList.values()], async (expected) => {
     const { node, kind } = expected[0]!
-    const rows = await proxmox.nodeGuests(node, kind, { timeoutMs }).catch(() => undefined)
+    const rows = await observe(proxmox.nodeGuests(node, kind, { timeoutMs }))
 
-    for (const { vmid } of expected) sightings.set(vmid, { state: rows ? 'gone' : 'unknown' })
+    for (const { vmid } of expected) sightings.set(vmid, { state: rows.isKnown ? 'gone' : 'unknown' })
+    if (!rows.isKnown) return
+
     const expectedVmids = new Set(expected.map(({ vmid }) => vmid))
-    for (const { vmid, status, lock } of rows ?? []) {
+    for (const { vmid, status, lock } of rows.value) {
       if (expectedVmids.has(vmid)) sightings.set(vmid, { state: status === 'stopped' ? 'stopped' : 'running', lock })
     }
   })
@@ -103,5 +106,6 @@ async function readConfig(
   { state }: Sighting,
 ): Promise<GuestConfig> {
   if (payload.orderedBy === 'person') return proxmox.guestConfig(guest)
-  return state === 'unknown' ? {} : proxmox.guestConfig(guest, { timeoutMs }).catch(() => ({}))
+  if (state === 'unknown') return {}
+  return (await bestEffort(proxmox.guestConfig(guest, { timeoutMs }), 'it only decides the order')) ?? {}
 }

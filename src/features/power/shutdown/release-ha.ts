@@ -2,6 +2,7 @@
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { armEffect, disarmEffect, findArming, isDisarmedWith, readArming } from '../../../cluster/ha/arming.ts'
 import { Refused } from '../../../core/errors.ts'
+import { observe } from '../../../core/evidence/observed.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
 
@@ -68,7 +69,8 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute
   } catch (error) {
     if (!shutdown.battery || !isFailedCall(error)) throw error
 
-    const isIgnoring = findArming(await proxmox.haStatus().catch(() => [])).mode === 'ignore'
+    const entries = await observe(proxmox.haStatus())
+    const isIgnoring = entries.isKnown && findArming(entries.value).mode === 'ignore'
     return { route: isIgnoring ? 'direct' : 'with-node', warnings: [say('haNotDisarmed')] }
   }
 }

@@ -1,4 +1,5 @@
 /** Writes down what `cluster start` has to put back. */
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { findReplacedGuests } from '../../../core/guests/guest-identity.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedNode, ShutdownRecord } from '../shutdown-record.ts'
@@ -95,7 +96,7 @@ async function inheritGuests(
   { running }: GuestSurvey,
 ): Promise<void> {
   const seen = { vmids: earlier.guests.map(({ vmid }) => vmid), atSeconds: earlier.seenAtSeconds }
-  const replaced = await findReplacedGuests(proxmox, seen).catch(() => undefined)
+  const replaced = await bestEffort(findReplacedGuests(proxmox, seen), 'the start looks again')
   // With the earlier time, the start can still tell a guest from its successor.
   if (!replaced) record.seenAtSeconds = earlier.seenAtSeconds
 

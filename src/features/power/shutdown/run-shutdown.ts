@@ -1,7 +1,8 @@
 /** The steps of a shutdown, in their order. */
 import { listNames } from '../../../cluster/guests/selection.ts'
 import { Refused } from '../../../core/errors.ts'
-import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { listAbsentNodes, listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { Outcome } from '../../../core/worker.ts'
 import { expectClusterToStayOff, expectGuestsToStop } from '../expected-events.ts'
@@ -23,6 +24,8 @@ interface Beginning {
   beganAtMs: number
   nodes: SeenNode[]
   runningVmids: number[]
+  /** The nodes outside the cluster, which get no command. Earlier releases did not store them. */
+  absentNodes?: string[]
 }
 
 /** Further passes stop what somebody, or HA, has started meanwhile. */
@@ -80,9 +83,9 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
   const order = await step('nodes', () => readNodeOrder(shutdown, beginning.nodes))
 
   const isWhole = record.id === job.id
-  const measure = async () => {
-    const durationMs = Date.now() - beginning.beganAtMs - guests.waitedForPersonMs
-    if (isWhole) record.lastMeasured = { durationMs, guestCount: beginning.runningVmids.length, endedAtMs: Date.now() }
+  const measure = async (endedAtMs = Date.now()) => {
+    const durationMs = endedAtMs - beginning.beganAtMs - guests.waitedForPersonMs
+    if (isWhole) record.lastMeasured = { durationMs, guestCount: beginning.runningVmids.length, endedAtMs }
     await shutdown.save()
     return durationMs
   }
@@ -97,10 +100,10 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
   await expectClusterToStayOff(context)
   const nodes = new NodeStopper(shutdown, beginning.nodes, order)
   await nodes.commandAll({ mayFence: ha.route !== 'direct' })
-  const ends = await step('down', () => nodes.readEnds())
+  const ends = await step('down', () => nodes.readEnds(beginning.absentNodes ?? []))
 
-  const hasRunningNode = Object.values(ends).some((end) => end === 'still-on' || end === 'not-commanded')
-  const durationMs = hasRunningNode ? undefined : await step('down', measure, 2)
+  const hasRunningNode = Object.values(ends).some((end) => ['still-on', 'not-commanded', 'has-power'].includes(end))
+  const durationMs = hasRunningNode ? undefined : await step('down', () => measure(nodes.downSinceMs), 2)
   const warnings = [...ha.warnings, ...guests.warnings, ...lastWarnings]
   return describeShutdown(context, record, { ends, durationMs, warnings, leftVmids: guests.leftVmids })
 }
@@ -155,7 +158,8 @@ async function remember(context: ShutdownContext, earlier: ShutdownRecord | unde
   }
 
   const online = listUpNodes(status.members)
-  const readTime = (name: string) => proxmox.nodeTime(name, { timeoutMs }).catch(() => undefined)
+  const readTime = (name: string) =>
+    bestEffort(proxmox.nodeTime(name, { timeoutMs }), 'the clock of another node will do')
   const [survey, monitors, times] = await Promise.all([
     surveyGuests(context, online),
     readMonitorNodes(proxmox, online, { timeoutMs }),
@@ -175,6 +179,7 @@ async function remember(context: ShutdownContext, earlier: ShutdownRecord | unde
   return {
     beganAtMs,
     nodes: online.map((name, index) => ({ name, atSeconds: times[index] ?? survey.atSeconds })),
+    absentNodes: listAbsentNodes(status.members),
     runningVmids: survey.running.map(({ vmid }) => vmid),
   }
 }

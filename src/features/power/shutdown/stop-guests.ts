@@ -2,6 +2,7 @@
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
 import { listNames } from '../../../cluster/guests/selection.ts'
 import { LostJob, Refused } from '../../../core/errors.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { RecordedGuest } from '../shutdown-record.ts'
 import { defaultDownSeconds, findForceAfterSeconds, findGraceSeconds, hasTimeForOrder } from './battery.ts'
@@ -272,7 +273,8 @@ export class GuestStopper {
     await this.#requireSameBoot()
     await this.#noteForced(due)
     await requestEach(due, (stop) => requestForce(this.#shutdown.context, stop))
-    const sentAtSeconds = await this.#shutdown.context.proxmox.nodeTime('localhost').catch(() => nowSeconds)
+    const sentAtSeconds =
+      (await bestEffort(this.#shutdown.context.proxmox.nodeTime('localhost'), 'it only times a wait')) ?? nowSeconds
     for (const stop of due) stop.forcedAtSeconds = sentAtSeconds
   }
 

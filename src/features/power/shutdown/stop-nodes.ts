@@ -1,7 +1,11 @@
 /** Shuts the nodes down. Proxmox starts no task for that, and in the end no node is left to report on the others. */
 import { sumVotes } from '../../../cluster/ha/quorum.ts'
 import { mayHaveArrived } from '../../../cluster/nodes/node-presence.ts'
+import { askNode, interpretFailure, probeTimeoutMs, waitForPowerOff } from '../../../cluster/nodes/node-probe.ts'
 import { Unavailable } from '../../../core/errors.ts'
+import { isAlive, judgeLiveness, listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+import type { Preference } from '../../../proxmox/http/endpoints.ts'
 import type { CallOptions } from '../../../proxmox/port.ts'
 import { type NodeOrder, orderNodes } from './node-order.ts'
 import { EndedEarly, isFailedCall, type ShutdownContext, type ShutdownJob } from './shutdown-job.ts'
@@ -12,16 +16,28 @@ export interface SeenNode {
   atSeconds: number
 }
 
-/** `booted`: it runs, and has booted since the job began. */
-type NodeAnswer = 'running' | 'booted' | 'silent'
+/** `booted`: it runs, and has booted since the job began. `stopping`: it answers with an error, or refuses the connection. */
+type NodeAnswer = 'running' | 'booted' | 'stopping' | 'silent'
 
 /** `accepted`: it has answered the command. `unconfirmed`: it may have got it. `failed`: it has certainly not. */
 type Delivery = 'accepted' | 'unconfirmed' | 'failed'
 
-/** `off`: its BMC says so. `unseen`: it has the command, and the node through which Quorum saw it is off. */
-export type NodeEnd = 'off' | 'silent' | 'unseen' | 'unknown' | 'still-on' | 'not-commanded' | 'booted'
+export type NodeEnd =
+  /** Its BMC says so, here and in the next case. */
+  | 'off'
+  | 'has-power'
+  | 'silent'
+  /** It has the command, and the node through which Quorum saw it is off. */
+  | 'unseen'
+  | 'unknown'
+  | 'still-on'
+  | 'not-commanded'
+  | 'booted'
+  /** It was outside the cluster and got no command, here and in the next two cases. */
+  | 'absent'
+  | 'absent-on'
+  | 'absent-off'
 
-const probeTimeoutMs = 3000
 /** A node that is left behind without quorum may reset itself after a minute, so one slow call must not hold up the others. */
 const commandTimeoutMs = 8000
 const commandsAllowed = 3
@@ -29,25 +45,25 @@ const commandsAllowed = 3
 const showsWithinMs = 30_000
 const firstWaveWithinMs = 90_000
 const downWithinMs = 300_000
-/** A node stops answering well before it has written everything and switched off. */
-const powerOffWithinMs = 60_000
+/** A busy node misses a request, and one whose API is ending resets it. */
+const silentProbesNeeded = 3
 const everyMs = 500
 
-async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, gateway?: string): Promise<NodeAnswer> {
-  const options = { prefer: gateway ?? node.name, timeoutMs: probeTimeoutMs }
+async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: Preference): Promise<NodeAnswer> {
+  const options = { ...route, timeoutMs: probeTimeoutMs }
   try {
     // In this order, the time between the two reads cannot look like a boot.
     const nowSeconds = await proxmox.nodeTime(node.name, options)
     const { uptime } = await proxmox.hostStatus(node.name, options)
     return uptime + 1 < nowSeconds - node.atSeconds ? 'booted' : 'running'
-  } catch {
-    return 'silent'
+  } catch (error) {
+    return isAlive(judgeLiveness({ api: interpretFailure(error) })) ? 'stopping' : 'silent'
   }
 }
 
 /** @throws EndedEarly if a node has booted since it was seen */
 export async function requireSameBoot(context: ShutdownContext, nodes: readonly SeenNode[]): Promise<void> {
-  const answers = await Promise.all(nodes.map((node) => probeNode(context, node)))
+  const answers = await Promise.all(nodes.map((node) => probeNode(context, node, { prefer: node.name })))
   if (answers.includes('booted')) throw new EndedEarly('stale')
 }
 
@@ -71,6 +87,8 @@ export async function readNodeOrder(shutdown: ShutdownJob, nodes: readonly SeenN
 }
 
 export class NodeStopper {
+  /** When the last node fell silent or was reported off, if this process has watched that. */
+  downSinceMs: number | undefined
   readonly #shutdown: ShutdownJob
   readonly #nodes: readonly SeenNode[]
   readonly #order: NodeOrder
@@ -87,7 +105,7 @@ export class NodeStopper {
     const shutdown = this.#shutdown
     const { record } = shutdown
     const readTime = () => shutdown.context.proxmox.nodeTime('localhost', { timeoutMs: probeTimeoutMs })
-    const nowSeconds = await readTime().catch(() => record.seenAtSeconds)
+    const nowSeconds = (await bestEffort(readTime(), 'an earlier time also tells a later boot')) ?? record.seenAtSeconds
 
     for (const [index, wave] of this.#order.waves.entries()) {
       record.phase = 'down'
@@ -106,40 +124,59 @@ export class NodeStopper {
     }
   }
 
-  /** Waits until no node answers, and says what is known of each. */
-  async readEnds(): Promise<Record<string, NodeEnd>> {
-    const { until, drills } = this.#shutdown.context
-    const answers = new Map<string, NodeAnswer>()
-    const checkSilence = async () => {
-      await Promise.all(this.#nodes.map(async (node) => answers.set(node.name, await this.#probe(node))))
-      const isWaiting = [...answers].some(
-        ([name, answer]) => answer === 'running' && this.#deliveries.get(name) !== 'failed',
-      )
-      return isWaiting ? undefined : 'silent'
-    }
-    await until(checkSilence, { everyMs, withinMs: downWithinMs })
-
-    const ends = this.#nodes.map(async ({ name }): Promise<[string, NodeEnd]> => {
-      const end = this.#judge(name, answers.get(name)!)
-      const isSilent = answers.get(name) === 'silent'
-      if (!isSilent || drills.means(name).restore !== 'redfish') return [name, end]
-
-      const readSettled = async () => {
-        const state = await drills.readPower(name)
-        return state === 'off' || state === 'unknown' ? state : undefined
-      }
-      const state = await until(readSettled, { everyMs: 2 * everyMs, withinMs: powerOffWithinMs })
-      return [name, state === 'off' ? 'off' : end]
-    })
+  /** Waits until no node shows life, and says what is known of each. */
+  async readEnds(absentNodes: readonly string[]): Promise<Record<string, NodeEnd>> {
+    const answers = await this.#waitForSilence()
+    const ends = [
+      ...this.#nodes.map(async ({ name }) => [name, await this.#readEnd(name, answers.get(name)!)] as const),
+      ...absentNodes.map(async (name) => [name, await this.#readAbsentEnd(name)] as const),
+    ]
     return Object.fromEntries(await Promise.all(ends))
   }
 
-  #judge(name: string, answer: NodeAnswer): NodeEnd {
+  async #waitForSilence(): Promise<Map<string, NodeAnswer>> {
+    const answers = new Map<string, NodeAnswer>()
+    let silentCount = 0
+
+    const checkSilence = async () => {
+      if (silentCount === 0) this.downSinceMs = Date.now()
+      await Promise.all(this.#nodes.map(async (node) => answers.set(node.name, await this.#probe(node))))
+
+      const isWaiting = [...answers].some(
+        ([name, answer]) => (answer === 'running' || answer === 'stopping') && this.#deliveries.get(name) !== 'failed',
+      )
+      silentCount = isWaiting ? 0 : silentCount + 1
+      return silentCount < silentProbesNeeded ? undefined : 'silent'
+    }
+    await this.#shutdown.context.until(checkSilence, { everyMs, withinMs: downWithinMs })
+    return answers
+  }
+
+  async #readEnd(name: string, answer: NodeAnswer): Promise<NodeEnd> {
     const delivery = this.#deliveries.get(name)
     if (answer === 'booted') return 'booted'
-    if (answer === 'running') return delivery === 'failed' ? 'not-commanded' : 'still-on'
+    if (answer !== 'silent') return delivery === 'failed' ? 'not-commanded' : 'still-on'
+
+    const power = await waitForPowerOff(this.#shutdown.context, name)
+    if (power === 'has-power') return power
+    if (power === 'powered-off') {
+      this.downSinceMs = Date.now()
+      return 'off'
+    }
+
     if (delivery !== 'accepted') return 'unknown'
     return this.#order.indirectNodes.includes(name) ? 'unseen' : 'silent'
+  }
+
+  /** A node that has only lost corosync still runs its guests. */
+  async #readAbsentEnd(name: string): Promise<NodeEnd> {
+    const { context } = this.#shutdown
+    const answer = await askNode(context.proxmox, name, { onlyNode: name, timeoutMs: probeTimeoutMs })
+    if (isAlive(judgeLiveness(answer))) return 'absent-on'
+
+    const power = await waitForPowerOff(context, name, 0)
+    if (power === 'has-power') return 'absent-on'
+    return power === 'powered-off' ? 'absent-off' : 'absent'
   }
 
   #findGateway(name: string): string | undefined {
@@ -147,7 +184,7 @@ export class NodeStopper {
   }
 
   #probe(node: SeenNode): Promise<NodeAnswer> {
-    return probeNode(this.#shutdown.context, node, this.#findGateway(node.name))
+    return probeNode(this.#shutdown.context, node, { onlyNode: this.#findGateway(node.name) ?? node.name })
   }
 
   /** Each node has two rounds of the step `nodes`: its command, and what has come of it. */
@@ -195,10 +232,14 @@ export class NodeStopper {
     if (this.#order.waves.length === 1 || battery?.isBatteryLow) return false
     if (!mayFence) return true
 
-    const votes = await context.proxmox.corosyncNodes({ timeoutMs: probeTimeoutMs }).catch(() => [])
-    const staying = votes.filter(({ name }) => !wave.includes(name) && this.#nodes.some((node) => node.name === name))
+    const votes = await observe(context.proxmox.corosyncNodes({ timeoutMs: probeTimeoutMs }))
+    if (!votes.isKnown) return false
+
+    const staying = votes.value.filter(
+      ({ name }) => !wave.includes(name) && this.#nodes.some((node) => node.name === name),
+    )
     // The one more vote is that of a QDevice, which may be gone with the mains.
-    return 2 * sumVotes(staying) > sumVotes(votes) + 1
+    return 2 * sumVotes(staying) > sumVotes(votes.value) + 1
   }
 
   async #waitUntilGone(wave: readonly string[]): Promise<void> {
@@ -206,8 +247,9 @@ export class NodeStopper {
     const leaving = wave.filter((name) => this.#deliveries.get(name) !== 'failed')
 
     const check = async () => {
-      const status = await proxmox.clusterStatus({ avoid: wave, timeoutMs: probeTimeoutMs }).catch(() => undefined)
-      return status?.members.some(({ name, online }) => online && leaving.includes(name)) ? undefined : 'gone'
+      const status = await observe(proxmox.clusterStatus({ avoid: wave, timeoutMs: probeTimeoutMs }))
+      if (!status.isKnown) return undefined
+      return listUpNodes(status.value.members).some((name) => leaving.includes(name)) ? undefined : 'gone'
     }
     await until(check, { everyMs, withinMs: firstWaveWithinMs })
   }

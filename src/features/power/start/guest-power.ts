@@ -1,11 +1,18 @@
 /** Starts or shuts down one guest of many, so that its failure does not end the job. */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
+import {
+  type BootUndo,
+  findUnwantedGuests,
+  stopUnwantedGuests,
+  type UnwantedGuest,
+} from '../../../cluster/nodes/onboot.ts'
 import { Refused, Unavailable } from '../../../core/errors.ts'
 import { redact } from '../../../core/redact.ts'
 import { toMessageError } from '../../../core/refusal.ts'
 import { PveError } from '../../../proxmox/errors.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
-import { followTask, isOnBattery, requirePower, type StartContext } from './context.ts'
+import type { ShutdownRecord } from '../shutdown-record.ts'
+import { followTask, isOnBattery, requirePower, type StartContext, waitUntil } from './context.ts'
 
 /** Each guest has two rounds of the step `guests`. A VMID is at least 100, so the lowest rounds are free for the step itself. */
 export const findGuestRound = (vmid: number, change: 'move' | 'start'): number => 2 * vmid + Number(change === 'start')
@@ -18,17 +25,30 @@ export async function startGuest(context: StartContext, { node, kind, vmid }: Gu
   await followTask(context, 'guests', await context.effect('guests', task, findGuestRound(vmid, 'start')))
 }
 
-/** It is never forced. `attempt` is 0 or 1. */
-export async function shutDownGuest(
+/** @returns the guests that were asked to shut down. The last step reads whether they have. */
+export async function stopGuestsStartedAtBoot(context: StartContext, record: ShutdownRecord): Promise<UnwantedGuest[]> {
+  const undo: BootUndo = {
+    proxmox: context.proxmox,
+    waitUntil: (isMet, withinMs) => waitUntil(context, isMet, withinMs),
+    shutDown: (guest, request) => shutDownGuest(context, guest, request),
+    concernsOneGuest,
+  }
+
+  const unwanted = await context.step('stop', () => findUnwantedGuests(undo, record), 2)
+  await stopUnwantedGuests(undo, unwanted)
+  return unwanted
+}
+
+async function shutDownGuest(
   context: StartContext,
   { node, kind, vmid }: GuestRef,
-  { timeoutSeconds, attempt }: { timeoutSeconds: number; attempt: number },
+  { timeoutSeconds, round }: { timeoutSeconds: number; round: number },
 ): Promise<void> {
   await requirePower(context)
 
   const send = () => context.proxmox.guestPower({ node, kind, vmid }, 'shutdown', { timeout: timeoutSeconds })
   const task = { node, types: [taskType({ kind }, 'shutdown'), 'hastop'], id: String(vmid), send }
-  await followTask(context, 'stop', await context.effect('stop', task, 2 * vmid + attempt))
+  await followTask(context, 'stop', await context.effect('stop', task, round))
 }
 
 type GuestError = PveError | Refused | Unavailable

@@ -1,5 +1,6 @@
 /** Starts the guests that ran before the shutdown, in their start order across all nodes. */
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
+import { hasProcess, isStartTask, isStopTask, readGuests } from '../../../cluster/guests/guest-states.ts'
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents } from '../../../core/guests/guest-history.ts'
@@ -10,7 +11,6 @@ import type { CephResult } from './ceph.ts'
 import { type StartContext, waitUntil } from './context.ts'
 import { listGuestsOfReturnedNodes, returnDisplacedGuests } from './displaced-guests.ts'
 import { concernsOneGuest, describeGuestError, startGuest } from './guest-power.ts'
-import { isRunning, isStartTask, isStopTask, readGuests } from './guest-states.ts'
 import { type FindMissingStorage, watchStorages } from './storages.ts'
 
 /** Why a guest was not started. `gone`: it was deleted, and its VMID may be another guest's by now. */
@@ -93,7 +93,7 @@ async function startGroup(start: Start, group: readonly RecordedGuest[]): Promis
 
 async function hasHaStarted(proxmox: Proxmox, vmids: readonly number[]): Promise<boolean> {
   const guests = await readGuests(proxmox, vmids)
-  return [...guests.values()].every((guest) => isRunning(guest) || guest.haState === 'error')
+  return [...guests.values()].every((guest) => hasProcess(guest) || guest.haState === 'error')
 }
 
 /** A node may be starting one of these guests itself, and a shutdown that was cancelled may still be stopping one. */
@@ -113,14 +113,14 @@ async function tryToStart(start: Start, vmid: number, guest: Guest | undefined):
   if (!guest) return { vmid, kind: 'gone' }
   if (guest.status === 'unknown' && missingNodes.includes(guest.node))
     return { vmid, kind: 'node-off', node: guest.node }
-  if (isRunning(guest) && !stoppedByHa.has(vmid)) return 'started'
+  if (hasProcess(guest) && !stoppedByHa.has(vmid)) return 'started'
 
   try {
     const storage = await findMissingStorage(guest)
     if (storage !== undefined) return { vmid, kind: 'no-storage', storage }
 
     // Its node may have started it meanwhile.
-    const needsStart = stoppedByHa.has(vmid) || !isRunning(await context.proxmox.guestState(guest))
+    const needsStart = stoppedByHa.has(vmid) || !hasProcess(await context.proxmox.guestState(guest))
     if (needsStart) await startGuest(context, guest)
     return 'started'
   } catch (error) {
@@ -138,7 +138,7 @@ async function waitForUpDelays(context: StartContext, group: readonly RecordedGu
     const guests = await readGuests(context.proxmox, listVmids(delayed))
     return delayed.every(({ vmid, startup: { upSeconds = 0 } }) => {
       const guest = guests.get(vmid)
-      return !guest || !isRunning(guest) || guest.uptime >= upSeconds
+      return !guest || !hasProcess(guest) || guest.uptime >= upSeconds
     })
   }
   const longestSeconds = Math.max(...delayed.map(({ startup }) => startup.upSeconds ?? 0))

@@ -1,6 +1,7 @@
 /** The first step of a start: powers the nodes on, asks a person for those that it cannot, and waits for quorum. */
 import { Refused } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { requirePower, type StartContext, updateRecord, waitUntil } from './context.ts'
 import { NodeSwitch, type PowerOnResult } from './power-on.ts'
@@ -83,7 +84,7 @@ async function waitForNodes(
 function openSwitches(context: StartContext, record: ShutdownRecord): Map<string, NodeSwitch> {
   const entries = record.nodes.map((node, index) => {
     const isAwake = async (): Promise<boolean> => {
-      const status = await context.proxmox.clusterStatus().catch(() => undefined)
+      const status = await bestEffort(context.proxmox.clusterStatus(), 'powering on a running node does nothing')
       return listUpNodes(status?.members ?? []).includes(node.name)
     }
     return [node.name, new NodeSwitch(context, node, { round: firstSwitchRound + index, isAwake })] as const

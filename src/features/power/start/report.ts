@@ -1,12 +1,24 @@
 /** Reads back what a start has achieved, and works out what the record still owes. */
+
+import {
+  hasProcess,
+  hasSucceeded,
+  isChanging,
+  isStartTask,
+  isStopTask,
+  type JudgedGuest,
+  readConditions,
+  readTasks,
+} from '../../../cluster/guests/guest-states.ts'
+import type { UnwantedGuest } from '../../../cluster/nodes/onboot.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
 import type { CephResult } from './ceph.ts'
-import { hasSucceeded, isRunning, isStartTask, isStopTask, readGuests, readTasks } from './guest-states.ts'
+import { type StartContext, waitUntil } from './context.ts'
 import { listVmids, type Obstacle } from './guests.ts'
 import type { HaResult } from './ha.ts'
-import type { UnwantedGuest } from './onboot.ts'
 
 /** What the steps of a start have stored. */
 export interface StepResults {
@@ -25,23 +37,41 @@ export interface RunningGuest extends RecordedGuest {
 export interface StartReport extends Pick<StepResults, 'missingNodes' | 'ceph' | 'ha'> {
   running: RunningGuest[]
   /** Without an obstacle, a guest was started and does not run. */
-  notRunning: (RecordedGuest & { obstacle: Obstacle | undefined })[]
+  notRunning: (RecordedGuest & { obstacle: Obstacle | undefined; seen?: JudgedGuest | undefined })[]
   gone: RecordedGuest[]
   /** These run on another node than before the shutdown. */
   moved: { name: string; node: string }[]
   stoppedAgain: UnwantedGuest[]
   stillRunning: UnwantedGuest[]
+  /** These were off, and their node has booted and does not report them. */
+  unread: Guest[]
   /** These were off, on nodes that have not booted yet. */
   offVmidsOfMissingNodes: number[]
 }
 
-export async function readReport(proxmox: Proxmox, record: ShutdownRecord, results: StepResults): Promise<StartReport> {
+/** A start that hangs on its storage fails within this time. */
+const settlesWithinMs = 2 * 60_000
+
+export async function readReport(
+  context: StartContext,
+  record: ShutdownRecord,
+  results: StepResults,
+): Promise<StartReport> {
+  const { proxmox } = context
   const { missingNodes, ceph, ha, obstacles, unwanted } = results
-  const guests = await readGuests(proxmox, [...listVmids(record.guests), ...record.offVmids])
+  const isUnread = ({ status, node }: Guest): boolean => status === 'unknown' && !missingNodes.includes(node)
+
+  let guests = new Map<number, JudgedGuest>()
+  const haveSettled = async (): Promise<boolean> => {
+    guests = await readConditions(proxmox, [...listVmids(record.guests), ...record.offVmids])
+    return ![...guests.values()].some((guest) => isChanging(guest) || isUnread(guest))
+  }
+  await waitUntil(context, haveSettled, settlesWithinMs)
+
   const obstacleByVmid = new Map(obstacles.map((obstacle) => [obstacle.vmid, obstacle]))
 
   const isGone = ({ vmid }: RecordedGuest): boolean => !guests.has(vmid) || obstacleByVmid.get(vmid)?.kind === 'gone'
-  const runs = ({ vmid }: { vmid: number }): boolean => isRunning(guests.get(vmid))
+  const runs = ({ vmid }: { vmid: number }): boolean => guests.get(vmid)?.condition === 'works'
   const hasMoved = ({ vmid, node }: RecordedGuest): boolean => guests.get(vmid)?.node !== node
   const existing = record.guests.filter((guest) => !isGone(guest))
   const running = existing.filter(runs)
@@ -52,11 +82,16 @@ export async function readReport(proxmox: Proxmox, record: ShutdownRecord, resul
     ceph,
     ha,
     running: await addDowntimes(proxmox, { ...record, guests: running }, guests),
-    notRunning: notRunning.map((guest) => ({ ...guest, obstacle: obstacleByVmid.get(guest.vmid) })),
+    notRunning: notRunning.map((guest) => ({
+      ...guest,
+      obstacle: obstacleByVmid.get(guest.vmid),
+      seen: guests.get(guest.vmid),
+    })),
     gone: record.guests.filter(isGone),
     moved: running.filter(hasMoved).map(({ vmid }) => guests.get(vmid)!),
     stoppedAgain: unwanted.filter(({ vmid }) => guests.get(vmid)?.status === 'stopped'),
-    stillRunning: unwanted.filter(runs),
+    stillRunning: unwanted.filter(({ vmid }) => hasProcess(guests.get(vmid))),
+    unread: record.offVmids.flatMap((vmid) => guests.get(vmid) ?? []).filter(isUnread),
     offVmidsOfMissingNodes: record.offVmids.filter((vmid) => missingNodes.includes(guests.get(vmid)?.node ?? '')),
   }
 }
@@ -87,8 +122,10 @@ async function addDowntimes(
 
 /** When each guest was started after its last stop. Further starts belong to migrations. */
 async function readStartTimes(proxmox: Proxmox, nodes: string[], sinceSeconds: number): Promise<Map<number, number>> {
-  const lists = await requestEach(nodes, (node) => readTasks(proxmox, node, sinceSeconds).catch(() => []))
-  const tasks = lists.flat().filter(hasSucceeded)
+  const lists = await requestEach(nodes, (node) =>
+    bestEffort(readTasks(proxmox, node, sinceSeconds), 'the downtime is shown as unknown'),
+  )
+  const tasks = lists.flatMap((list) => list ?? []).filter(hasSucceeded)
 
   const startedAtByVmid = new Map<number, number>()
   for (const task of tasks.sort((a, b) => a.starttime - b.starttime)) {

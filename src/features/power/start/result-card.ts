@@ -1,5 +1,6 @@
 /** The last card of a start: the verdict, what is still wrong, and the downtime of each guest. */
 import { listNames } from '../../../cluster/guests/selection.ts'
+import { known } from '../../../core/evidence/observed.ts'
 import { commandButton, type Field, optionalField, type Table } from '../../../core/message.ts'
 import { tableOf } from '../../../core/table.ts'
 import { formatDuration } from '../../../core/time.ts'
@@ -19,6 +20,7 @@ export function describeReport(report: StartReport, writer: Writer): Outcome {
   const moved = report.moved.map(({ name, node }) => ({ name: `${name} (${node})` }))
 
   const outcome: Outcome = {
+    verified: known(report.running.length),
     title: describeVerdict(report, writer),
     fields: [
       ...describeRestored(report, writer),
@@ -55,9 +57,9 @@ function describeRestored({ ceph, ha }: StartReport, { say }: Writer): Field[] {
 }
 
 /** Guests with the same reason share one warning. */
-function warnOfGuests({ notRunning, gone, stillRunning, ha }: StartReport, { say, words }: Writer): string[] {
+function warnOfGuests({ notRunning, gone, stillRunning, unread, ha }: StartReport, { say, words }: Writer): string[] {
   const isHaActive = ha === 'armed' || ha === 'restored'
-  const findReason = ({ obstacle, isHaManaged }: StartReport['notRunning'][number]): string => {
+  const findReason = ({ obstacle, isHaManaged, seen }: StartReport['notRunning'][number]): string => {
     switch (obstacle?.kind) {
       case 'node-off':
         return say(isHaManaged && isHaActive ? 'leftToHa' : 'nodeOff', { node: obstacle.node })
@@ -66,7 +68,9 @@ function warnOfGuests({ notRunning, gone, stillRunning, ha }: StartReport, { say
       case 'failed':
         return obstacle.why
       default:
-        return say('notRunningAfterStart')
+        if (!seen || seen.condition === 'stopped') return say('notRunningAfterStart')
+        if (seen.condition === 'start-failed' || seen.condition === 'starting') return say('startOpen')
+        return say('otherStatus', { status: seen.status })
     }
   }
 
@@ -84,6 +88,7 @@ function warnOfGuests({ notRunning, gone, stillRunning, ha }: StartReport, { say
     .map(([reason, guests]) => say('notRunning', { names: listNames(guests, words), reason }))
   const others = reasons.slice(maxReasonCount).flatMap(([, guests]) => guests)
   if (others.length > 0) warnings.push(say('othersNotRunning', { names: listNames(others, words) }))
+  if (unread.length > 0) warnings.push(say('unread', { names: listNames(unread, words) }))
   if (gone.length > 0) warnings.push(say('gone', { names: listNames(gone, words) }))
   if (stillRunning.length > 0) warnings.push(say('stillRunning', { names: listNames(stillRunning, words) }))
   return warnings

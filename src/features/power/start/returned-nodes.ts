@@ -1,6 +1,8 @@
 /** Tells the nodes that have come back from a shutdown from those that are still going down, since both answer. */
+import { isCertificateError } from '../../../cluster/nodes/node-probe.ts'
+import { readBoot } from '../../../cluster/nodes/onboot.ts'
+import { isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import { CertificateMismatch, CertificateUntrusted } from '../../../proxmox/errors.ts'
 import type { ClusterStatus, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedNode, ShutdownRecord } from '../shutdown-record.ts'
 
@@ -24,11 +26,11 @@ export async function readClusterReturn(proxmox: Proxmox, record: ShutdownRecord
 
   // For a moment after its boot, a member of a cluster answers as if it were alone.
   const isQuorate = status.cluster?.quorate ?? record.nodes.length === 1
-  const isOnlineByName = new Map(status.members.map(({ name, online }) => [name, online]))
-  const members = record.nodes.filter(({ name }) => !isQuorate || isOnlineByName.has(name))
+  const upNodes = listUpNodes(status.members)
+  const members = record.nodes.filter(({ name }) => !isQuorate || status.members.some((member) => member.name === name))
 
   const nodes = await requestEach(members, async (node) => {
-    const state: NodeReturn = isOnlineByName.get(node.name) ? await readOnlineNode(proxmox, node, record) : 'silent'
+    const state: NodeReturn = upNodes.includes(node.name) ? await readOnlineNode(proxmox, node, record) : 'silent'
     return { ...node, state }
   })
   return { quorum: isQuorate ? 'quorate' : 'not-quorate', nodes }
@@ -39,7 +41,7 @@ async function readBestStatus(proxmox: Proxmox): Promise<ClusterStatus> {
   const first = await proxmox.clusterStatus()
   if (first.cluster?.quorate !== false) return first
 
-  const seenByFirst = first.members.filter(({ local, online }) => local || online).map(({ name }) => name)
+  const seenByFirst = first.members.filter((member) => member.local || isUp(member)).map(({ name }) => name)
   const others = await proxmox.otherStatuses(seenByFirst, { timeoutMs: answerWithinMs })
   return others.find(({ cluster }) => cluster?.quorate) ?? first
 }
@@ -54,16 +56,8 @@ async function readOnlineNode(proxmox: Proxmox, node: RecordedNode, record: Shut
   return hasBooted || hasMissedCommand ? 'back' : 'going-down'
 }
 
-/** When a node has booted, on its own clock. */
-export async function readBoot(proxmox: Proxmox, node: string): Promise<{ atSeconds: number; uptimeSeconds: number }> {
-  // The clock is read first, so that a slow answer never makes the boot look later than it was.
-  const nowSeconds = await proxmox.nodeTime(node, { timeoutMs: answerWithinMs })
-  const { uptime } = await proxmox.hostStatus(node, { timeoutMs: answerWithinMs })
-  return { atSeconds: nowSeconds - uptime, uptimeSeconds: uptime }
-}
-
 /** A node with a wrong certificate has answered, and waiting does not fix that. */
 function ignoreSilence(error: unknown): undefined {
-  if (error instanceof CertificateMismatch || error instanceof CertificateUntrusted) throw error
+  if (isCertificateError(error)) throw error
   return undefined
 }

@@ -1,6 +1,7 @@
 /** Waits for the storages of a guest right before its start. An earlier guest may be their server. */
 import { isOnOwnCeph } from '../../../cluster/ceph/read.ts'
 import { storagesInUse } from '../../../cluster/guests/config/parse.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import type { CephResult } from './ceph.ts'
 import { type StartContext, waitUntil } from './context.ts'
@@ -26,7 +27,9 @@ export async function watchStorages(context: StartContext, ceph: CephResult): Pr
     const key = `${node}/${storage}`
     if (!listedKeys.has(key)) return true
 
-    const isActive = async () => (await proxmox.storageState(node, storage).catch(() => undefined))?.active === true
+    const isActive = async () =>
+      (await bestEffort(proxmox.storageState(node, storage), 'only a storage that is seen active ends the wait'))
+        ?.active === true
     const wait = waits.get(key) ?? waitUntil(context, isActive, waitForStorageMs)
     waits.set(key, wait)
     return wait

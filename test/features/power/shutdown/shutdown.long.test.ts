@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { nodeByName } from '../../../../src/simulator/model.ts'
-import { cutPower } from '../../../../src/simulator/power.ts'
+import { cutNetwork, cutPower } from '../../../../src/simulator/power.ts'
 import { until } from '../../../until.ts'
 import { openSimulator, openSite, textOf } from './site.ts'
 
@@ -165,6 +165,32 @@ describe('the nodes', () => {
     expect(textOf(card)).toContain('pve1: no longer answers\npve2: accepted the command')
   })
 
+  test('those that answer with errors, and then refuse connections, are still on', async () => {
+    const { cluster, shutDown, readRecord } = await openSimulator({})
+    cluster.secondsOnWithoutProxy = 90
+    let lastApiEndedAtMs = Number.POSITIVE_INFINITY
+    cluster.listeners.add((event) => {
+      if (event.kind === 'proxy') lastApiEndedAtMs = Date.now()
+    })
+
+    const { card } = await shutDown()
+
+    expect(cluster.nodes.map(({ power }) => power)).toEqual(['off', 'off', 'off'])
+    expect(card).toMatchObject({ state: 'ok', title: 'Cluster main is shut down' })
+    expect((await readRecord()).lastMeasured?.endedAtMs).toBeGreaterThanOrEqual(lastApiEndedAtMs)
+  })
+
+  test('one that has lost only corosync is named as still on', async () => {
+    const { cluster, shutDown } = await openSimulator({})
+    cutNetwork(cluster, nodeByName(cluster, 'pve3')!)
+    await cluster.clock.advance(20)
+
+    const { card } = await shutDown()
+
+    expect(card).toMatchObject({ state: 'warning', title: 'Cluster main is only partly shut down. Still on: pve3' })
+    expect(textOf(card)).toContain('The command went to 2 nodes')
+  })
+
   test('a host that is in no cluster shuts down alone', async () => {
     const { harness, shutDown } = await openSimulator({ scenario: 'empty' })
 
@@ -186,7 +212,7 @@ describe('the nodes', () => {
     await until(() => site.describe().nodesOn.join() === 'pve2', 'the other nodes to be off')
   })
 
-  test('one that is offline is not in the record', async () => {
+  test('one that is offline is named as unknown, and is not in the record', async () => {
     const { harness, cluster, shutDown, waitUntilOff, readRecord } = await openSite()
     await harness.proxmox.disarmHa('ignore')
     await cluster.clock.advance(40)
@@ -196,7 +222,10 @@ describe('the nodes', () => {
     const { card } = await shutDown()
     await waitUntilOff()
 
-    expect(card.title).toBe('Cluster main is shut down')
+    expect(card).toMatchObject({
+      state: 'warning',
+      title: 'Cluster main may not be fully shut down. State unknown: pve3',
+    })
     expect((await readRecord()).nodes.map(({ name }) => name)).toEqual(['pve1', 'pve2'])
   })
 

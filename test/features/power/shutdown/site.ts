@@ -28,6 +28,7 @@ export async function openSimulator(options: SimOptions, drills: Partial<DrillSe
   const harness = await CommandHarness.open({ ...options, speed: 100 })
   harness.grants.push({ role: 'admin', who: ['web:second-admin'] })
   const { cluster } = harness.sim
+  cluster.secondsOnWithoutProxy = 8
   const installation = await simInstallation(harness, { drills })
   onTestFinished(async () => {
     await installation.close()

@@ -33,6 +33,7 @@ const emptyReport: StartReport = {
   gone: [],
   stoppedAgain: [],
   stillRunning: [],
+  unread: [],
   offVmidsOfMissingNodes: [],
 }
 

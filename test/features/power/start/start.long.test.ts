@@ -1,5 +1,6 @@
 /** `cluster start` with the real job runner, on a simulated cluster that was shut down. */
 import { expect, test } from 'vitest'
+import { haltVm } from '../../../../src/simulator/faults/guest-faults.ts'
 import { cutNetwork } from '../../../../src/simulator/power.ts'
 import { until } from '../../../until.ts'
 import { listFields, StoppedSite } from './stopped-site.ts'
@@ -27,6 +28,20 @@ test.each(['8.4', '9.2'] as const)('on %s, a cluster that is off comes back as i
   expect(startedAt('db')).toBeGreaterThan(startedAt('ldap'))
   expect(Math.min(startedAt('app'), startedAt('proxy'))).toBeGreaterThanOrEqual(startedAt('db') + 9)
   expect(Math.min(startedAt('wiki'), startedAt('build'))).toBeGreaterThan(startedAt('proxy'))
+})
+
+test('a VM that halts after its start is not back', async () => {
+  const stopped = await StoppedSite.open({ upTo: 'guests' })
+  const { cluster } = stopped.harness.sim
+  cluster.listeners.add((event) => {
+    if (event.kind === 'guest' && event.vmid === 108 && event.change === 'started') haltVm(cluster, 108)
+  })
+  const { start } = await stopped.install()
+
+  const { card } = await start()
+
+  expect(card.state).toBe('warning')
+  expect(listFields(card).join()).toMatch(/build.*the state is "internal-error"/)
 })
 
 /** The third node boots so late that HA, which stays armed on 8.4, has given its guests to the others. */

@@ -1,7 +1,9 @@
-/** Reads the guests of a cluster that has just started, with a few requests for each node. */
-import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
-import { requestEach } from '../../../core/parallel.ts'
-import type { Guest, Proxmox, Task } from '../../../proxmox/port.ts'
+/** Reads guests whose node has just booted or failed, with a few requests for each node. */
+import { type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
+import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
+import { observe } from '../../core/evidence/observed.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { Guest, Proxmox, Task } from '../../proxmox/port.ts'
 
 /** More than the task index of a node holds. */
 const maxTaskCount = 10_000
@@ -10,13 +12,13 @@ export const isStartTask = ({ type }: Task): boolean => /^(?:qm|vz)start$/.test(
 export const isStopTask = ({ type }: Task): boolean => /^(?:qm|vz)(?:shutdown|stop)$/.test(type)
 export const hasSucceeded = ({ exit = '' }: Task): boolean => /^(?:OK|WARNINGS)/.test(exit)
 
-/** Whether the guest has a process on its node. */
-export const isRunning = (guest: Pick<Guest, 'status'> | undefined): boolean =>
+/** A guest with a process need not work. See `readConditions`. */
+export const hasProcess = (guest: Pick<Guest, 'status'> | undefined): boolean =>
   guest !== undefined && guest.status !== 'stopped' && guest.status !== 'unknown'
 
 /**
  * Those of these guests that exist, by VMID. Their nodes are asked, because the cluster's list is up to 10 s late, and keeps the last
- * state of guests whose node is off. Such guests are `unknown`.
+ * state of guests whose node is off. Such guests are `unknown`, as are those of a node that does not answer.
  */
 export async function readGuests(proxmox: Proxmox, vmids: readonly number[]): Promise<Map<number, Guest>> {
   const wanted = new Set(vmids)
@@ -27,9 +29,10 @@ export async function readGuests(proxmox: Proxmox, vmids: readonly number[]): Pr
   const reachable = listed.filter(({ node }) => !offlineNodes.includes(node))
   const lists = new Map(reachable.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
   const answers = await requestEach([...lists.values()], ({ node, kind }) =>
-    proxmox.nodeGuests(node, kind).catch(() => []),
+    observe(kind === 'qemu' ? proxmox.nodeVmStates(node) : proxmox.nodeGuests(node, kind)),
   )
-  const currentByVmid = new Map(answers.flat().map((guest) => [guest.vmid, guest]))
+  const rows = answers.flatMap((answer) => (answer.isKnown ? answer.value : []))
+  const currentByVmid = new Map(rows.map((guest) => [guest.vmid, guest]))
 
   const entries = listed.map((guest) => {
     const { status = 'unknown', uptime = 0, name } = currentByVmid.get(guest.vmid) ?? {}
@@ -37,6 +40,18 @@ export async function readGuests(proxmox: Proxmox, vmids: readonly number[]): Pr
   })
   return new Map(entries)
 }
+
+export type JudgedGuest = Guest & { condition: GuestCondition }
+
+/** Like `readGuests`, and says whether each works. The tasks are read last, so that they include the start of every process. */
+export async function readConditions(proxmox: Proxmox, vmids: readonly number[]): Promise<Map<number, JudgedGuest>> {
+  const guests = [...(await readGuests(proxmox, vmids)).values()]
+  const marked = markOpenStarts(guests, await proxmox.clusterTasks())
+  return new Map(marked.map((guest) => [guest.vmid, { ...guest, condition: judgeGuest(guest) }]))
+}
+
+/** These conditions end by themselves, so a verdict waits for them. */
+export const isChanging = ({ condition }: JudgedGuest): boolean => condition === 'starting' || condition === 'busy'
 
 /** The tasks of a node since a time on its clock, oldest first. */
 export async function readTasks(proxmox: Proxmox, node: string, sinceSeconds: number): Promise<Task[]> {

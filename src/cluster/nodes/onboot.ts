@@ -1,0 +1,106 @@
+/** A node that boots starts all of its guests with `onboot`, also those that were off on purpose. They are shut down again. */
+import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { Guest, GuestRef, Proxmox, Task } from '../../proxmox/port.ts'
+import { parseConfig } from '../guests/config/parse.ts'
+import { hasProcess, hasSucceeded, isStartTask, readGuests, readTasks } from '../guests/guest-states.ts'
+
+/** What the job that has caused the boot contributes. */
+export interface BootUndo {
+  proxmox: Proxmox
+  waitUntil(isMet: () => Promise<boolean>, withinMs: number): Promise<unknown>
+  /** Sends the request at most once for each round, and waits for its task. It never forces. */
+  shutDown(guest: GuestRef, request: { timeoutSeconds: number; round: number }): Promise<void>
+  /** Whether the job goes on after this error. */
+  concernsOneGuest(error: unknown): boolean
+}
+
+/** The guests that were off, and when that was read, on the clock of Proxmox. */
+interface BeforeBoot {
+  offVmids: readonly number[]
+  seenAtSeconds: number
+}
+
+export interface UnwantedGuest extends GuestRef {
+  name: string
+}
+
+/** A node may be set to wait up to 300 s before it starts its guests (`startall-onboot-delay`). */
+const bootStartBeginsWithinSeconds = 360
+const bootStartEndsWithinMs = 20 * 60_000
+/** A guest whose operating system is still booting does not notice the first request. */
+const shutdownTimeoutsSeconds = [60, 180]
+const answerWithinMs = 5000
+
+const listVmids = (guests: readonly Guest[]): number[] => guests.map(({ vmid }) => vmid)
+
+/** Asks them to shut down. The caller reads whether they have. */
+export async function stopUnwantedGuests(context: BootUndo, unwanted: readonly UnwantedGuest[]): Promise<void> {
+  await requestEach(unwanted, async (guest) => {
+    for (const [attempt, timeoutSeconds] of shutdownTimeoutsSeconds.entries()) {
+      try {
+        if (hasProcess(await context.proxmox.guestState(guest))) {
+          await context.shutDown(guest, { timeoutSeconds, round: 2 * guest.vmid + attempt })
+        }
+        return
+      } catch (error) {
+        if (!context.concernsOneGuest(error)) throw error
+      }
+    }
+  })
+}
+
+/** Waits until the nodes have started their guests, and lists those that were off before. */
+export async function findUnwantedGuests(context: BootUndo, before: BeforeBoot): Promise<UnwantedGuest[]> {
+  const { proxmox } = context
+  const offGuests = [...(await readGuests(proxmox, before.offVmids)).values()]
+  const startable = offGuests.filter(({ template, status }) => !template && status !== 'unknown')
+  const nodes = [...new Set(startable.map(({ node }) => node))]
+
+  const startedLists = await Promise.all(nodes.map((node) => readStartedByBoot(context, node, before)))
+  const startedByBoot = new Set(startedLists.flat())
+  const candidates = listVmids(startable).filter((vmid) => startedByBoot.has(vmid))
+  if (candidates.length === 0) return []
+
+  const running = [...(await readGuests(proxmox, candidates)).values()].filter(hasProcess)
+  const eventsByVmid = await readVmidEvents(proxmox, await proxmox.resources(), listVmids(running))
+  const isUnwanted = async (guest: Guest): Promise<boolean> =>
+    isSameGuestSince(eventsByVmid.get(guest.vmid)!, before.seenAtSeconds) &&
+    parseConfig(await proxmox.guestConfig(guest)).startsOnBoot
+
+  const verdicts = await requestEach(running, isUnwanted)
+  return running.filter((_, index) => verdicts[index]).map(({ vmid, kind, node, name }) => ({ vmid, kind, node, name }))
+}
+
+const isByRoot = ({ user, tokenid }: Task): boolean => user === 'root@pam' && tokenid === undefined
+
+/** Waits until the node has started its guests, and returns those that nobody has started again since. */
+async function readStartedByBoot(context: BootUndo, node: string, before: BeforeBoot): Promise<number[]> {
+  const { proxmox } = context
+  if ((await readBoot(proxmox, node)).atSeconds <= before.seenAtSeconds) return []
+
+  let tasks: Task[] = []
+  let bootStart: Task | undefined
+  const hasBootEnded = async (): Promise<boolean> => {
+    const boot = await readBoot(proxmox, node)
+    tasks = await readTasks(proxmox, node, boot.atSeconds)
+    bootStart = tasks.find((task) => task.type === 'startall' && isByRoot(task))
+    return bootStart ? bootStart.endtime !== undefined : boot.uptimeSeconds > bootStartBeginsWithinSeconds
+  }
+  await context.waitUntil(hasBootEnded, bootStartEndsWithinMs)
+  if (!bootStart) return []
+
+  const { starttime: beganAt, endtime: endedAt = Number.POSITIVE_INFINITY } = bootStart
+  const starts = tasks.filter((task) => isStartTask(task) && hasSucceeded(task))
+  const lastStarts = [...new Map(starts.map((task) => [task.id, task])).values()]
+  const byBoot = lastStarts.filter((task) => isByRoot(task) && task.starttime >= beganAt && task.starttime <= endedAt)
+  return byBoot.map(({ id }) => Number(id))
+}
+
+/** When a node has booted, on its own clock. */
+export async function readBoot(proxmox: Proxmox, node: string): Promise<{ atSeconds: number; uptimeSeconds: number }> {
+  // The clock is read first, so that a slow answer never makes the boot look later than it was.
+  const nowSeconds = await proxmox.nodeTime(node, { timeoutMs: answerWithinMs })
+  const { uptime } = await proxmox.hostStatus(node, { timeoutMs: answerWithinMs })
+  return { atSeconds: nowSeconds - uptime, uptimeSeconds: uptime }
+}
