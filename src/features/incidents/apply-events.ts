@@ -7,7 +7,7 @@ import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
 import { type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { Window } from './oncall/oncall.ts'
-import { beginsOutage, followsGuests, updateOutage } from './outage.ts'
+import { beginsOutage, findHaGap, followsGuests, updateOutage } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { isWorse, type Severities, withSeverity } from './severity.ts'
 import { type AppendOptions, append, later, mostOwnLines, msBetween } from './timeline.ts'
@@ -84,7 +84,11 @@ function applyEvent(
   }
 
   if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, all)
-  if (followsGuests(incident)) incident = { ...incident, manualPowerNodes: context.manualPowerNodes }
+  if (followsGuests(incident)) {
+    const haGap = findHaGap(all.filter(({ state }) => state !== 'resolved'))
+    incident = { ...incident, manualPowerNodes: context.manualPowerNodes, haGap }
+  }
+  if (followsGuests(incident) && context.hiddenGuests) incident = { ...incident, hiddenGuests: context.hiddenGuests }
   incidents.set(incident.id, updateOutage(incident, context, event.at))
 
   for (const id of [incident.id, ...endProblems(incidents, event)]) {

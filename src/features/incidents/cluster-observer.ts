@@ -74,7 +74,8 @@ export class ClusterObserver {
     const state = await readWatchState()
     const known = knownGuestsOf(state)
     try {
-      const reading = await readCluster({ isWanted, timeoutMs: alertTimeoutMs, signal })
+      const checksVisibility = isOutage || events.some(({ kind }) => kind === 'node.lost')
+      const reading = await readCluster({ isWanted, checksVisibility, timeoutMs: alertTimeoutMs, signal })
       return { ...reading, guests: reading.guests.map((observed) => addHistory(observed, known.get(observed.guest))) }
     } catch {
       return recallCluster(state, known, events)

@@ -1,6 +1,7 @@
 /** The data model of incidents, and the interface through which the rest of Quorum reads and changes them. */
 import type { Verdict } from '../../cluster/nodes/logs/verdict.ts'
 import type { ClusterEvent, Severity } from '../../core/cluster-events.ts'
+import type { Reason } from '../../core/evidence/observed.ts'
 import type { Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { GuestFault } from './faults/guest-fault.ts'
@@ -162,6 +163,10 @@ export interface Incident {
   lastAt: string
   problems: Problem[]
   affected: Affected[]
+  /** Why `affected` may lack guests. */
+  hiddenGuests?: Reason
+  /** Why HA restarts nothing now, according to this or another open incident. */
+  haGap?: 'disarmed' | 'no-manager' | undefined
   outage?: Outage
   /** The event that says that Ceph serves no data now. It may belong to another incident. */
   cephOutage?: IncidentEvent | undefined

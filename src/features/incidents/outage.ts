@@ -33,6 +33,11 @@ export function findCephOutage(incidents: readonly Incident[]): IncidentEvent | 
 export const cephOutageOf = (incident: Incident): IncidentEvent | undefined =>
   findCephOutage([incident]) ?? incident.cephOutage
 
+export function findHaGap(incidents: readonly Incident[]): Incident['haGap'] {
+  if (incidents.some((incident) => hasProblem(incident, 'ha'))) return 'disarmed'
+  return incidents.some((incident) => hasProblem(incident, 'master')) ? 'no-manager' : undefined
+}
+
 /** Without quorum the HA services stop updating the watchdog, which resets the node after this time (`watchdog-mux.c`). */
 const watchdogMs = 60_000
 /** The hardware watchdog adds 10 s, and the HA services notice the loss in their next round. */

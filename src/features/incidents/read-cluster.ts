@@ -6,8 +6,9 @@ import {
   judgeTraffic,
   markOpenStarts,
 } from '../../core/evidence/guest-condition.ts'
+import { withHiddenLists } from '../../core/evidence/hidden-lists.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { bestEffort, type Observed, observe } from '../../core/evidence/observed.ts'
+import { bestEffort, type Observed, observe, type Reason } from '../../core/evidence/observed.ts'
 import { PveError } from '../../proxmox/errors.ts'
 import type { CallOptions, ClusterStatus, Guest, Proxmox, Task } from '../../proxmox/port.ts'
 import { findDeletedGuests } from '../watch/stop-reasons.ts'
@@ -23,17 +24,19 @@ export interface ClusterReading {
   guests: readonly ObservedGuest[]
   /** The guests (`vm:100`) that a recent task has deleted. Any other that is missing may be hidden from the token. */
   deletedGuests?: readonly string[]
+  /** Why `guests` may lack some, if that was checked. */
+  hiddenGuests?: Reason | undefined
 }
 
 export interface ReadingOptions {
   /** Whether the state of a guest (`vm:100`) is worth a request to its node. That of the others stays unknown. */
   isWanted(guest: string): boolean
+  /** Also asks whether the token may see all guests. */
+  checksVisibility?: boolean
   /** For each request. */
   timeoutMs: number
   signal: AbortSignal
 }
-
-type Requests = Pick<Proxmox, 'clusterStatus' | 'resources' | 'clusterTasks' | 'nodeGuests'>
 
 /**
  * Reads which nodes answer and which guests run. `/cluster/resources` goes on showing guests of a failed node as running, even
@@ -41,12 +44,13 @@ type Requests = Pick<Proxmox, 'clusterStatus' | 'resources' | 'clusterTasks' | '
  * @throws if no node answers
  */
 export async function readCluster(
-  proxmox: Requests,
-  { isWanted, ...options }: ReadingOptions,
+  proxmox: Proxmox,
+  { isWanted, checksVisibility, ...options }: ReadingOptions,
 ): Promise<ClusterReading> {
   const partitions = await findPartitions(proxmox, options)
   const main = partitions[0]!
-  const resources = await proxmox.resources(sendTo(main, options))
+  const lister = checksVisibility ? withHiddenLists(proxmox, () => {}) : proxmox
+  const resources = await lister.resources(sendTo(main, options))
 
   const listed = resources.guests.filter(({ template }) => !template)
   const wanted = listed.filter((guest) => isWanted(sidOf(guest)))
@@ -96,6 +100,7 @@ export async function readCluster(
     nodes: names.map((name) => ({ name, answers: reachable.has(name) })),
     guests: listed.map(describe),
     deletedGuests: findDeletedGuests(tasks),
+    hiddenGuests: resources.hidden?.find(({ list }) => list === 'guests')?.reason,
   }
 }
 
@@ -139,7 +144,7 @@ function sendTo({ members }: ClusterStatus, options: CallOptions): CallOptions {
 }
 
 /** The status of the nodes that have quorum. If none has, that of each group of nodes that see each other, the largest first. */
-async function findPartitions(proxmox: Requests, options: CallOptions): Promise<ClusterStatus[]> {
+async function findPartitions(proxmox: Proxmox, options: CallOptions): Promise<ClusterStatus[]> {
   const partitions = [await proxmox.clusterStatus(options)]
   while (!partitions.some(hasQuorum)) {
     const avoid = partitions.flatMap(listOnlineNodes)
@@ -155,7 +160,7 @@ type NodeGuest = Pick<Guest, 'vmid' | 'node' | 'name' | 'status' | 'uptime'>
 
 /** The guests whose state the node tells. */
 async function readNodeGuests(
-  proxmox: Requests,
+  proxmox: Proxmox,
   node: string,
   wanted: readonly Guest[],
   options: CallOptions,

@@ -11,7 +11,7 @@ import type { ClusterReading } from './read-cluster.ts'
 import { later, msBetween, raiseVersion } from './timeline.ts'
 
 /** What is known of the cluster besides its events. */
-export interface Observation extends Partial<ClusterReading> {
+export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'cephOutage' | 'haGap'> {
   /** Milliseconds, the clock of incidents. */
   now: number
   /** ISO 8601: since when no node with quorum answers. Not set while one does, or while it is too early to say. */
@@ -20,8 +20,6 @@ export interface Observation extends Partial<ClusterReading> {
   seenAt?: string | undefined
   /** No node has answered for some seconds. */
   isUnseen?: boolean
-  /** See `Incident`. */
-  cephOutage?: Incident['cephOutage']
   /** Maintenance windows. */
   windows?: readonly Window[] | undefined
 }
@@ -33,9 +31,11 @@ export interface Observation extends Partial<ClusterReading> {
 export function refreshIncident(incident: Incident, observation: Observation): Incident {
   if (incident.state === 'resolved') return incident
 
-  const { now, staleSince, seenAt, isUnseen, cephOutage, windows = [] } = observation
+  const { now, staleSince, seenAt, isUnseen, cephOutage, haGap, windows = [] } = observation
   let next = markStale(expireAcknowledgement(incident, now), staleSince)
-  if (followsGuests(next) && next.cephOutage?.key !== cephOutage?.key) next = { ...next, cephOutage }
+  const haveObstaclesChanged = next.cephOutage?.key !== cephOutage?.key || next.haGap !== haGap
+  if (followsGuests(next) && haveObstaclesChanged) next = { ...next, cephOutage, haGap }
+
   if (seenAt !== undefined) {
     const at = later(seenAt, next.lastAt)
     next = isUnseen ? forgetGuestStates(next, at) : followGuests(next, observation, at)

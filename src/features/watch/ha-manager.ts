@@ -1,4 +1,5 @@
 /** Follows Proxmox's HA manager from one poll to the next. The master is the node on which it is active. */
+import { judgeManager } from '../../core/evidence/ha-protection.ts'
 import type { EventCollector } from './event-collector.ts'
 import { type ClusterSnapshot, isMasterWorking } from './snapshot.ts'
 import type { ManagerState, WatchState } from './state.ts'
@@ -27,7 +28,8 @@ export function compareManager(
   checkMasterAlive(ha, snapshot, collector)
 
   // The same node can become master again, which ends the problem just as a successor does.
-  const isRevived = before.ha.isDeadReported && !ha.isDeadReported && ha.master === before.ha.master
+  const hasSuccessor = before.ha.master !== undefined && ha.master !== before.ha.master
+  const isRevived = before.ha.isDeadReported && !ha.isDeadReported && !hasSuccessor
   if (isRevived && isMasterWorking(snapshot)) {
     collector.report('master.back', '', { node: ha.master }, collector.managerTime)
   }
@@ -84,9 +86,11 @@ function checkMasterAlive(ha: ManagerState, snapshot: ClusterSnapshot, collector
   if (!snapshot.ha) return
 
   const master = snapshot.ha.find(({ type }) => type === 'master')
-  const hasGuests = snapshot.ha.some(({ type, requestState }) => type === 'service' && requestState !== 'ignored')
-  const isDead = hasGuests && (!master || master.status.includes('old timestamp'))
-  if (!isDead) {
+  const manager = judgeManager(snapshot.ha)
+  // A complaint about its clock neither begins nor ends the problem.
+  const hasWrongClock = manager.verdict === 'unknown' && manager.reason.kind === 'error'
+  if (hasWrongClock && ha.isDeadReported) return
+  if (hasWrongClock || manager.verdict === 'active' || manager.verdict === 'idle') {
     delete ha.deadSince
     delete ha.isDeadReported
     return
@@ -96,5 +100,6 @@ function checkMasterAlive(ha: ManagerState, snapshot: ClusterSnapshot, collector
   if (ha.isDeadReported || snapshot.watchedMs - ha.deadSince < masterTakeoverMs) return
 
   ha.isDeadReported = true
-  collector.report('master.dead', '', { node: master?.node, raw: master?.status })
+  const cause = manager.verdict === 'unknown' ? 'unfamiliar' : undefined
+  collector.report('master.dead', '', { node: master?.node, cause, raw: master?.status })
 }

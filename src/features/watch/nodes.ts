@@ -1,4 +1,5 @@
 import type { EventKind } from '../../core/cluster-events.ts'
+import { judgeLrm } from '../../core/evidence/ha-protection.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
@@ -183,18 +184,24 @@ export const plannedFlag = (node: Pick<NodeState, 'planned'> | undefined): { pla
 
 /** Reports LRMs that are dead or lost their lock although their node is online, and those that work again. */
 export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<NodeState>, collector: EventCollector): void {
-  for (const { type, node: name, status } of snapshot.ha ?? []) {
+  for (const entry of snapshot.ha ?? []) {
+    const { type, node: name, status } = entry
     const node = type === 'lrm' ? nodes.get(name) : undefined
-    if (!node || status.includes('unable to read')) continue
+    if (!node) continue
+
+    const judged = judgeLrm(entry)
+    const isUnreadable = judged.verdict === 'unknown' && judged.reason.kind === 'error'
+    if (isUnreadable) continue
 
     const lrm = snapshot.manager?.lrms[name]
     const hasLostLock = lrm?.state === 'lost_agent_lock'
-    const isDead = node.isOnline && (hasLostLock || status.includes('old timestamp'))
+    const isDead = node.isOnline && (hasLostLock || judged.verdict !== 'alive')
     // Without the state of the LRM, nothing says that it has its lock again.
     const isUnknown = node.isOnline && !lrm
 
     if (isDead) {
-      const details = { cause: hasLostLock ? 'lost-lock' : undefined, raw: status }
+      const wordCause = judged.verdict === 'unknown' ? 'unfamiliar' : undefined
+      const details = { cause: hasLostLock ? 'lost-lock' : wordCause, raw: status }
       nodes.set(name, markLrmDead(name, node, details, snapshot, collector))
     } else if (!isUnknown) {
       nodes.set(name, clearDeadLrm(name, node, collector))

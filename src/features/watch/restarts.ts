@@ -156,7 +156,8 @@ function recordUnaskedStarts(guests: TableDraft<GuestState>, tasks: readonly Tas
   const previousByVmid = new Map<string, Task>()
   for (const task of relevant) {
     const previous = previousByVmid.get(task.id)
-    previousByVmid.set(task.id, task)
+    const movesStoppedGuest = task.type === 'qmigrate' && previous !== undefined && !leavesRunning(previous)
+    if (!movesStoppedGuest) previousByVmid.set(task.id, task)
     if (!previous || !isSuccessfulStart(task) || !isByHa(task) || mayCauseStart(previous, task)) continue
 
     const hasNodeFailedSince = (nodes[task.node]?.lostAt ?? 0) >= previous.starttime * 1000
@@ -172,9 +173,10 @@ function recordUnaskedStarts(guests: TableDraft<GuestState>, tasks: readonly Tas
 const mayEndProcess = (task: Task): boolean =>
   restartTasks.test(task.type) && (hasFailed(task) || !/^vzdump$|clone$/.test(task.type))
 
-/** Tasks that leave a guest running when they succeed. */
-const runningAfterTasks = /^(qm|vz)(start|resume|reset)$/
+const leavesRunning = (task: Task): boolean =>
+  /^(qm|vz)(start|resume|reset)$|^qmigrate$/.test(task.type) && !hasFailed(task)
 
 function mayCauseStart(previous: Task, start: Task): boolean {
-  return previous.node !== start.node || hasFailed(previous) || !runningAfterTasks.test(previous.type)
+  if (!leavesRunning(previous)) return true
+  return previous.type === 'qmigrate' ? start.starttime <= previous.endtime! : previous.node !== start.node
 }

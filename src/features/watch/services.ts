@@ -1,4 +1,5 @@
 import type { EventKind } from '../../core/cluster-events.ts'
+import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import type { ManagedService } from '../../proxmox/port.ts'
 import { type Draft, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
@@ -101,7 +102,7 @@ function compareService(change: ServiceChange, collector: EventCollector): Servi
 
 function reportStateChange(change: ServiceChange, report: ReportGuestEvent): void {
   const { old, now, snapshot, before } = change
-  if (old.state === 'error') report('guest.error-cleared', {})
+  if (old.state === 'error' && isFamiliarHaState(now.state)) report('guest.error-cleared', {})
   if (now.state === 'error') report('guest.error', describeStartFailure(now))
 
   const isDisarmed = before.ha.isDisarmed || snapshot.manager?.disarm

@@ -1,3 +1,5 @@
+import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
+import { quote } from '../../core/evidence/observed.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ComparedServices } from './services.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
@@ -17,9 +19,11 @@ const causeByState: Readonly<Record<string, string>> = {
   request_stop: 'stopping',
 }
 
-export const canGetStuck = (state: string): boolean => causeByState[state] !== undefined
+const findCause = (state: string): string | undefined => (isFamiliarHaState(state) ? causeByState[state] : 'unfamiliar')
 
-/** Reports guests that have been in a temporary HA state for too long, once per state. */
+export const canGetStuck = (state: string): boolean => findCause(state) !== undefined
+
+/** Reports guests that have been in a temporary or unfamiliar HA state for too long, once per state. */
 export function reportStuckServices(
   { ha, tasks }: WatchState,
   { watchedMs }: ClusterSnapshot,
@@ -28,12 +32,13 @@ export function reportStuckServices(
 ): void {
   for (const sid of unsettled) {
     const service = services.get(sid)
-    const cause = causeByState[service?.state ?? '']
+    const cause = service && findCause(service.state)
     if (!service || !cause || service.isStuckReported) continue
 
     const isMigrating = cause === 'moving' && tasks.migrating.includes(sid)
     const durationMs = watchedMs - service.since
-    const limitMs = isMigrating ? longestMigrationMs : stuckAfterMs
+    let limitMs = isMigrating ? longestMigrationMs : stuckAfterMs
+    if (cause === 'unfamiliar') limitMs = minuteMs
     if (durationMs < limitMs) continue
 
     // Guests are meant to stay frozen for as long as HA is disarmed.
@@ -45,7 +50,7 @@ export function reportStuckServices(
       node: service.node,
       to: service.target,
       cause,
-      values: { state: service.state, minutes: Math.round(durationMs / minuteMs) },
+      values: { state: quote(service.state), minutes: Math.round(durationMs / minuteMs) },
     })
   }
 }

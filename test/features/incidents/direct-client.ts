@@ -1,5 +1,6 @@
 import { proxmoxApi } from 'proxmox-api'
 import type { Api, Client } from '../../../src/proxmox/api.ts'
+import { accessReads } from '../../../src/proxmox/calls/access.ts'
 import { cephReads } from '../../../src/proxmox/calls/ceph.ts'
 import { clusterReads } from '../../../src/proxmox/calls/cluster.ts'
 import { guestReads } from '../../../src/proxmox/calls/guest.ts'
@@ -7,12 +8,14 @@ import { haReads } from '../../../src/proxmox/calls/ha.ts'
 import { hostReads } from '../../../src/proxmox/calls/host.ts'
 import { storageReads } from '../../../src/proxmox/calls/storage.ts'
 import { taskReads } from '../../../src/proxmox/calls/task.ts'
+import { PveError } from '../../../src/proxmox/errors.ts'
 import { nodeReads } from '../../../src/proxmox/find-nodes.ts'
 import { Endpoints, type Preference } from '../../../src/proxmox/http/endpoints.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { parseReply } from '../../../src/proxmox/replies/parse.ts'
 import { allRoutes } from '../../../src/simulator/api.ts'
 import { dispatch } from '../../../src/simulator/dispatch.ts'
+import { PveFault } from '../../../src/simulator/fault.ts'
 import { nodeByName, reaches, type SimCluster, type SimNode } from '../../../src/simulator/model.ts'
 import type { Method } from '../../../src/simulator/router.ts'
 import { loadSchema } from '../../../src/simulator/schema/load.ts'
@@ -43,7 +46,11 @@ export function directClient(sim: SimCluster, answers: (node: SimNode) => boolea
         continue
       }
       endpoints.answered(endpoint)
-      const { data, extra } = await callNode(sim, nodeAt.get(endpoint)!, 'GET', path, params)
+      const { data, extra } = await callNode(sim, nodeAt.get(endpoint)!, 'GET', path, params).catch((error) => {
+        if (!(error instanceof PveFault)) throw error
+        const { status, message } = error
+        throw new PveError({ method: 'GET', path }, { endpoint, status, reason: message, text: message, fields: {} })
+      })
       return { method: 'GET', path, endpoint, data, ...extra }
     }
     throw new Error('no endpoint answered')
@@ -54,6 +61,8 @@ export function directClient(sim: SimCluster, answers: (node: SimNode) => boolea
     read: (parser, call, select) => call.then((reply) => parseReply(parser, reply, select?.(reply))),
   }
   const cluster = clusterReads(client)
-  const reads = [cephReads, storageReads, guestReads, haReads, hostReads, taskReads].map((make) => make(client))
+  const reads = [accessReads, cephReads, storageReads, guestReads, haReads, hostReads, taskReads].map((make) =>
+    make(client),
+  )
   return Object.assign(cluster, nodeReads(client, endpoints, cluster.joinInfo), ...reads)
 }

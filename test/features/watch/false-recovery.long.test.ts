@@ -29,7 +29,7 @@ async function failOver(...guests: LabGuest[]): Promise<OutageLab> {
 
 describe('a VM that HA starts on a Ceph without monitors', () => {
   async function loseMonitors(leadSeconds: number): Promise<OutageLab> {
-    const lab = await startLab()
+    const lab = await OutageLab.start({ nodeCount: 3, guests: [], pollSeconds: 4 })
     addCeph(lab.sim)
     addCephGuests(lab.sim)
     await lab.pass(80)
@@ -141,4 +141,36 @@ test.each([0, 20, 70])('a guest that crashes %i s after the incident of its node
   await lab.pass(70)
 
   expect(lab.incidents.slice(1)).toMatchObject([{ kind: 'guest.died', state: 'open' }])
+})
+
+test('the card of a failed node says that guests are hidden from the token', async () => {
+  const lab = await startLab()
+  lab.proxmox.permissions = async () => ({})
+  lab.apply('cutPower', 'pve3')
+  await lab.pass(20)
+  expect(lab.card().text).toMatch(/^Guests that are hidden from Quorum may be down: the token lacks VM.Audit/)
+})
+
+test('an unfamiliar HA state opens an incident that shows the word', async () => {
+  const lab = await startLab(files)
+  const { managerStatus } = lab.proxmox
+  lab.proxmox.managerStatus = async (options) => {
+    const status = await managerStatus(options)
+    status.services['vm:102']!.state = 'made-up'
+    return status
+  }
+  await lab.pass(70)
+  expect(lab.card().title).toBe('VM 102 (files) is in HA state "made-up"')
+})
+
+test('without an HA manager, the card of a failed node promises no restart', async () => {
+  const lab = await startLab(files)
+  const { haStatus } = lab.proxmox
+  lab.proxmox.haStatus = async (options) => (await haStatus(options)).filter(({ type }) => type !== 'master')
+  await lab.pass(160)
+  expect(lab.card().title).toBe('HA has guests in main, but no manager')
+
+  lab.apply('cutPower', 'pve3')
+  await lab.pass(20)
+  expect(lab.card(nodeIncident(lab)).fields?.[0]?.value).toContain('manager')
 })

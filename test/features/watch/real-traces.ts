@@ -122,7 +122,7 @@ function seenNodes(rows: Fields[], key: 'name' | 'node', was: Known['nodes'], go
 }
 
 function frameOf(known: Known, t0: number): Frame {
-  const { t, ha, nodes, vms = [], tasks = [] } = known
+  const { t, ha, nodes, vms = guestsOf(ha), tasks = [] } = known
   return {
     t,
     epoch: t0 + t,
@@ -135,6 +135,17 @@ function frameOf(known: Known, t0: number): Frame {
     tasks,
   }
 }
+
+/** For a trace that did not record the list of guests. */
+const guestsOf = (ha: Fields[]): Fields[] =>
+  ha
+    .filter(({ type }) => type === 'service')
+    .map(({ sid, node, state }) => ({
+      type: 'qemu',
+      vmid: Number(String(sid).split(':')[1]),
+      node,
+      status: state === 'started' ? 'running' : 'unknown',
+    }))
 
 const statusOf = (nodes: Known['nodes']): Fields[] => [
   { type: 'cluster', id: 'cluster', name: 'demo', nodes: names.length, quorate: 1, version: 3 },

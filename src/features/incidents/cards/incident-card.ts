@@ -1,4 +1,5 @@
 import { asDetail } from '../../../core/cards/marks.ts'
+import { describeReason } from '../../../core/evidence/observed.ts'
 import { fill } from '../../../core/language.ts'
 import { type Action, type Field, type Message, runAction, type State } from '../../../core/message.ts'
 import { formatDuration } from '../../../core/time.ts'
@@ -32,7 +33,8 @@ export function incidentCard(incident: Incident, reader: Reader): Message {
   card.incident = incident.id
   card.incidentState = incident.state
   const outlook = incident.state === 'resolved' ? undefined : describeIncidentOutlook(incident, reader)
-  const text = outlook ? openText(incident, outlook, reader) : resolvedText(incident, reader)
+  const mainText = outlook ? openText(incident, outlook, reader) : resolvedText(incident, reader)
+  const text = joinSentences([mainText, describeHiddenGuests(incident, reader)])
   if (text !== '') card.text = text
 
   const evidence = listFaultEvidence(incident)
@@ -44,6 +46,10 @@ export function incidentCard(incident: Incident, reader: Reader): Message {
   const failback = outlook ? undefined : offerFailback(incident, reader.words)
   if (failback) card.actions = [failback]
   return card
+}
+
+function describeHiddenGuests({ hiddenGuests }: Incident, { words, language }: Reader): string {
+  return hiddenGuests ? fill(words.incidents.hiddenGuests, { reason: describeReason(hiddenGuests, language) }) : ''
 }
 
 /** The card of a single event that belongs to no incident. */

@@ -143,12 +143,11 @@ export function eventText(event: IncidentEvent, incident: Pick<Incident, 'node' 
   return fill(template, { line, down: formatDuration(downSeconds), uncertainty: uncertaintySeconds })
 }
 
-function chooseTemplate(
-  { kind, planned, cause, values, to, guest }: IncidentEvent,
-  { node }: Pick<Incident, 'node'>,
-  { incidents }: Words,
-): string {
+function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, { incidents }: Words): string {
+  const { kind, planned, cause, values, to, guest } = event
   const { more } = incidents
+  if (cause === 'unfamiliar') return kind === 'guest.stuck' ? more.unfamiliarGuest : more.unfamiliarService
+  if (kind === 'master.dead' && event.node === undefined) return more.noManager
   if (kind === 'node.lost' && planned) return more.plannedLost
   if (kind === 'backup.failed' && guest === undefined) return more.backupJob
   if (kind === 'cluster.unseen' && cause !== undefined) return more.unread

@@ -82,6 +82,7 @@ function guestsOutlook(incident: Incident, offline: readonly OutlookNode[], read
   const outlooks = describeNodes(offline, waiting, incident, reader)
 
   const actions = outlooks.map(({ action }) => action).filter((action) => action !== ha.outlook.nothingToDo)
+  if (incident.hiddenGuests && actions.length === 0) actions.push(incidents.checkToken)
   if (troubled[0]) actions.unshift(adviseOn(troubled[0], reader))
 
   const unexplained = down.find((guest) => !waiting.includes(guest))
@@ -107,6 +108,8 @@ function describeNodes(
   incident: Incident,
   reader: Reader,
 ) {
+  const { haGap, manualPowerNodes } = incident
+  const protection = haGap && ({ verdict: 'unprotected', gap: haGap } as const)
   const nodeNames = new Set([...offline.map(({ name }) => name), ...waiting.map(lastKnownNode)])
 
   return [...nodeNames].map((name) => {
@@ -114,8 +117,11 @@ function describeNodes(
     const node: OutlookNode = offlineNode ?? { name, state: 'online', isBack: true }
     const guests = waiting
       .filter((guest) => lastKnownNode(guest) === name)
-      .map((guest) => ({ ...guest, running: false }))
-    return describeOutlook({ node, guests, hasQuorum: true, manualPowerNodes: incident.manualPowerNodes }, reader)
+      .map((guest) => ({ ...guest, running: false, protection }))
+    return describeOutlook(
+      { node, guests, hasQuorum: true, isHaDisarmed: haGap === 'disarmed', manualPowerNodes },
+      reader,
+    )
   })
 }
 
@@ -215,5 +221,6 @@ function adviceFor(incident: Incident, reader: Reader): IncidentOutlook {
   // The title names only the first of several guests.
   const isSeveral = incident.affected.length > 1 && commands.length === 0
   const broken = isSeveral ? aboutGuests(reader.words.incidents.affected, incident.affected, reader) : ''
-  return { broken, next: fill(advice.next, values), action: fill(advice.action, values), commands }
+  const next = event.cause === 'unfamiliar' ? '' : fill(advice.next, values)
+  return { broken, next, action: fill(advice.action, values), commands }
 }
