@@ -151,7 +151,7 @@ function compareGuest(sid: string, row: ListedGuest, watched: WatchedGuest, cont
     return reportHalt(sid, row, watched, context)
   }
 
-  switch (judgeListedGuest(row, context.before)) {
+  switch (judgeListedGuest(row, context.before, context.collector.now)) {
     case 'unknown':
       return watched
     case 'works':

@@ -22,20 +22,28 @@ export function rememberOpenStarts({ openStarts }: WatchState, { tasks }: Cluste
   return JSON.stringify(current) === JSON.stringify(openStarts ?? []) ? openStarts : current
 }
 
-export function judgeListedGuest(row: ListedGuest, { openStarts }: WatchState): GuestCondition {
+const clockToleranceSeconds = 30
+
+/** @param nowMs on Proxmox's clock */
+export function judgeListedGuest(row: ListedGuest, { openStarts }: WatchState, nowMs: number): GuestCondition {
   const condition = judgeGuest(row)
   if (condition !== 'works' || !openStarts?.length) return condition
 
   const vmid = String(row.vmid)
-  const starts = openStarts.filter(({ id }) => id === vmid)
-  return starts.length === 0 ? condition : judgeGuest(markOpenStarts([row], starts)[0]!)
+  const start = openStarts.find(({ id, node }) => id === vmid && node === row.node)
+  if (!start) return condition
+
+  // Until its new node reports it, a recovered guest is listed with the counters of its process on the failed node.
+  const isOlderProcess = nowMs / 1000 - row.uptime < start.starttime - clockToleranceSeconds
+  const current = { ...row, counters: isOlderProcess ? undefined : row.counters }
+  return judgeGuest(markOpenStarts([current], [start])[0]!)
 }
 
 /** The starts that have failed although their guest works by now, as it does when its storage returns in time. */
-export function findLateBoots(state: WatchState, rows: readonly ListedGuest[]): Task[] {
+export function findLateBoots(state: WatchState, rows: readonly ListedGuest[], nowMs: number): Task[] {
   return (state.openStarts ?? []).filter(({ id, node }) => {
     const vmid = Number(id)
     const row = rows.find((guest) => guest.vmid === vmid)
-    return row?.node === node && judgeListedGuest(row, state) === 'works'
+    return row?.node === node && judgeListedGuest(row, state, nowMs) === 'works'
   })
 }

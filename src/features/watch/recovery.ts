@@ -56,7 +56,7 @@ export function reportRecoveredGuests(
     // HA calls every guest with a process running, so without a successful start the list of guests must agree.
     rows ??= new Map(snapshot.resources?.guests.map((row) => [cachedSidOf(row), row]))
     const row = rows.get(sid)
-    const isSeenWorking = row !== undefined && row.node === managed.node && showsWork(row, state)
+    const isSeenWorking = row !== undefined && row.node === managed.node && showsWork(row, state, collector.now)
     if (!startTask && row && !isSeenWorking) {
       const { runningSince: _, runningAt: __, ...stillDown } = recovery
       services.set(sid, { ...withoutRecovery, recovery: stillDown })
@@ -85,8 +85,8 @@ export function reportRecoveredGuests(
   }
 }
 
-const showsWork = (row: ListedGuest, state: WatchState): boolean =>
-  judgeListedGuest(row, state) === 'works' && judgeTraffic(row) !== 'none'
+const showsWork = (row: ListedGuest, state: WatchState, nowMs: number): boolean =>
+  judgeListedGuest(row, state, nowMs) === 'works' && judgeTraffic(row) !== 'none'
 
 /** The first successful start since the guest went down. A later one may belong to its failback. */
 function findFirstStart(sid: string, { downAt }: Recovery, tasks: readonly Task[] = []): Task | undefined {

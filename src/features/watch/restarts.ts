@@ -53,7 +53,8 @@ export function compareStartTimes(
     if (guest && hasSameStart(guest, service, startedAt)) continue
 
     const isRunningForHa = service.state === 'started' && !service.recovery && snapshot.manager?.services[sid]?.running
-    const isListedAsRunning = row.node === service.node && row.uptime > 0 && judgeListedGuest(row, before) === 'works'
+    const isListedAsRunning =
+      row.node === service.node && row.uptime > 0 && judgeListedGuest(row, before, collector.now) === 'works'
     // Proxmox goes on listing the guests of an offline node with their last uptime.
     const node = nodes[row.node]
     if (!isRunningForHa || !isListedAsRunning || !node?.isOnline) continue

@@ -55,7 +55,7 @@ export function compareTasks(
   const inventory = new TableDraft<KnownGuest>(before.inventory ?? emptyTable)
   const context = { failing, inventory, services, collector, isCephUnavailable: isCephUnavailable(before) }
 
-  for (const start of findLateBoots(before, resources?.guests ?? [])) {
+  for (const start of findLateBoots(before, resources?.guests ?? [], collector.now)) {
     reportSuccess({ ...start, endtime: Math.floor(collector.now / 1000) }, `vm:${start.id}`, context)
   }
   if (!tasks) return failing.value === old.failing ? old : { ...old, failing: failing.value }

@@ -50,6 +50,7 @@ describe('a VM that HA starts on a Ceph without monitors', () => {
     expect(card.text).toMatch(/^Data on Ceph is unavailable.* files has not booted/)
     expect(readAction(lab)).toMatch(/^The monitors of Ceph have no quorum: start/)
     expect(listKinds(lab)).not.toContain('guest.running')
+    expect(listKinds(lab)).not.toContain('task.done')
     expect(listKinds(lab)).not.toContain('storage.lost')
     expect(lab.events.filter(({ kind }) => kind === 'task.failed')).toMatchObject([
       { cause: 'ceph-unavailable', raw: "start failed: command '/usr/bin/kvm …' failed: got timeout" },

@@ -133,6 +133,8 @@ export async function launchWithoutMonitors(place: NodeContext, guest: GuestConf
   const { sim, node } = place
   const { vmid } = guest
   launch(place, guest, { isOpeningDisk: true })
+  // From now on this node reports the VM, also between two processes.
+  node.config.lastSeen.delete(vmid)
   const process = requireRunning(place, vmid)
   const hasWaited = (seconds: number): boolean => sim.clock.now() >= process.startedAt + seconds
 
