@@ -19,7 +19,7 @@ import { findIso, isIsoNamed, isosOn } from '../../src/cluster/storage/iso.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { optionalField } from '../../src/core/message.ts'
+import { optionalField, withTextForPrograms } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
@@ -167,7 +167,7 @@ export default defineCommand({
     const existing = typeof choice === 'object' ? choice : undefined
     const hasDiscAlready = existing?.disc === newDisc && !isMissingFromBootOrder(config, existing.key, newDisc)
     if (choice === 'nothing-to-eject' || hasDiscAlready) {
-      return answer({ title: say(isEject ? 'emptyAlready' : 'thereAlready', values), state: 'ok' })
+      return answer(withTextForPrograms({ title: say(isEject ? 'emptyAlready' : 'thereAlready', values), state: 'ok' }))
     }
 
     refuseLocked(facts)
