@@ -1,6 +1,7 @@
 import { Hono } from 'hono'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { hostOf, isLoopback } from '../../config/address.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 
 const pingTimeoutMs = 1000
 
@@ -22,7 +23,7 @@ export function monitoring(options: {
 
   app.get('/metrics', async (c) => {
     const processMetrics = await registry.metrics()
-    const otherMetrics = await metrics().catch(() => '')
+    const otherMetrics = await bestEffort(metrics(), 'a missing metric is no value', '')
     return c.text(processMetrics + otherMetrics, 200, { 'content-type': registry.contentType })
   })
 

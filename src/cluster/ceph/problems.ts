@@ -1,8 +1,9 @@
+import { quote } from '../../core/evidence/observed.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Field, State } from '../../core/message.ts'
 import type { CephCheck, CephStatus } from '../../proxmox/replies/ceph-status.ts'
 import type { CephReading } from './read.ts'
-import { judgeRedundancy } from './redundancy.ts'
+import { findUnfamiliarPgState, judgeRedundancy } from './redundancy.ts'
 import { checkTexts, statusTexts } from './status/texts.ts'
 
 export interface CephProblem {
@@ -60,6 +61,12 @@ function inferProblems(status: CephStatus, language: Language): CephProblem[] {
     problems.push({ code: 'PG_DEGRADED', severity: 'warning', ...texts.PG_DEGRADED })
   } else if (redundancy === 'unavailable') {
     problems.push({ code: 'PG_AVAILABILITY', severity: 'critical', ...texts.PG_AVAILABILITY })
+  }
+
+  const word = findUnfamiliarPgState(status)
+  if (word !== undefined) {
+    const { cause, next } = statusTexts[language].unfamiliar
+    problems.push({ code: 'UNKNOWN', severity: 'warning', cause: fill(cause, { word: quote(word) }), next })
   }
 
   if (!status.hasActiveManager) problems.push({ code: 'MGR_DOWN', severity: 'warning', ...texts.MGR_DOWN })

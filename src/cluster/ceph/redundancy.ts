@@ -12,6 +12,17 @@ export function hasPgState({ pgStates }: CephStatus, ...wantedStates: string[]):
   return pgStates.some(({ states }) => states.some((state) => wantedStates.includes(state)))
 }
 
+const unsettledPgStates = ['unknown', 'stale', 'peering', 'activating']
+
+/** The other words of Ceph's `pg_state_string`. */
+const familiarPgState =
+  /^(?:active|clean|creating|scrubbing|deep|remapped|premerge|peered|laggy|wait|down|incomplete|degraded|undersized|inconsistent|(?:failed_)?repair|snaptrim(?:_wait|_error)?|recovering|backfilling|(?:recovery|backfill)_(?:wait|toofull|unfound)|forced_(?:recovery|backfill))$/
+
+export const findUnfamiliarPgState = ({ pgStates }: CephStatus): string | undefined =>
+  pgStates
+    .flatMap(({ states }) => states)
+    .find((state) => !familiarPgState.test(state) && !unsettledPgStates.includes(state))
+
 /** Judges by the placement groups, because health checks come late and can be muted. */
 export function judgeRedundancy(status: CephStatus): Redundancy {
   if (!status.hasActiveManager) return 'unknown'
@@ -26,7 +37,8 @@ export function judgeRedundancy(status: CephStatus): Redundancy {
   // For some seconds after an OSD has stopped, its placement groups are still listed as clean.
   if (status.pgCount > 0 && hasCheck('OSD_DOWN')) return 'degraded'
 
-  return hasPgState(status, 'unknown', 'stale', 'peering', 'activating') ? 'unknown' : 'whole'
+  const isInDoubt = hasPgState(status, ...unsettledPgStates) || findUnfamiliarPgState(status) !== undefined
+  return isInDoubt ? 'unknown' : 'whole'
 }
 
 /** Says whether all copies exist, and how far the recovery is if one runs. */

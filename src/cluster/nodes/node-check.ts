@@ -237,6 +237,7 @@ function checkDisks({ disks }: NodeFacts) {
   const worn = whole.find(({ lifeLeft }) => lifeLeft !== undefined && lifeLeft < 10)
   if (worn) return result('warn', 'disk-worn', { ...values, disk: worn.devpath, left: worn.lifeLeft ?? 0 }, 'replace')
 
+  if (whole.some(({ health }) => classifySmartHealth(health) === 'implausible')) return notReadable
   if (!kinds.some((kind) => kind === 'ssd' || kind === 'nvme')) return result('warn', 'disks', values, 'ssd')
   return result('pass', 'disks', values)
 }

@@ -3,6 +3,7 @@ import { arg } from '../../core/args.ts'
 import { asDetail } from '../../core/cards/marks.ts'
 import { type Aliases, type Command, defineCommand, type Phrases, run } from '../../core/command.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { findNode, readResources } from '../../core/guests/find.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
@@ -76,7 +77,7 @@ export function nodePowerCommand(
 
       const [{ site, impact, cephLoss, objections }, wakeAddress] = await Promise.all([
         readNodeStop(proxmox, { node, kind: action }, signal),
-        proxmox.wakeAddress(node, { signal }).catch(() => undefined),
+        bestEffort(proxmox.wakeAddress(node, { signal }), 'without an address the plan warns'),
       ])
       if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, asker.language)
 

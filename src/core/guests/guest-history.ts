@@ -3,6 +3,7 @@
  * guests are told apart by the tasks that deleted, created and restored them. All times are seconds on the cluster's clock.
  */
 import { hasLeftCluster, isUp } from '../evidence/node-liveness.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
@@ -53,7 +54,11 @@ async function readSucceededTasks(
   const online = nodes.filter((node) => !hasLeftCluster(node))
   const lists = await requestEach(online, ({ name, status }) => {
     if (name === guestsNode && isUp({ status })) return proxmox.tasks(name, filter)
-    return proxmox.tasks(name, filter, { timeoutMs: otherNodeTimeoutMs }).catch(() => [])
+    return bestEffort(
+      proxmox.tasks(name, filter, { timeoutMs: otherNodeTimeoutMs }),
+      'as for an offline node, the creation time of the guest then decides',
+      [],
+    )
   })
 
   // Lists begin with the newest task. Reversing them keeps the order of tasks that began in the same second.

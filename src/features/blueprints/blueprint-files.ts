@@ -15,7 +15,10 @@ const extension = /\.(?:ya?ml|json)$/i
 export function openBlueprints(folder: string | undefined): Blueprints {
   const list = async (): Promise<string[] | undefined> => {
     if (folder === undefined) return undefined
-    const files = await readdir(folder).catch(() => [])
+    const files = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return []
+      throw error
+    })
     return files.filter((file) => extension.test(file) && file.toLowerCase() !== 'quorum.yaml').sort()
   }
   return {

@@ -2,6 +2,7 @@
 import { hasStatistics } from '../../cluster/nodes/describe-node.ts'
 import { MiB } from '../../core/args.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest, GuestRef, Node, NodeUsageSample, Proxmox, Task, UsageSample } from '../../proxmox/port.ts'
 import { type CounterReading, computeRates, type Rates } from './counters.ts'
@@ -69,7 +70,11 @@ export async function readUsage(
       return { node, statistics: hasStatistics(node) ? 'current' : 'missing', history: [], isSkipped: true }
     }
 
-    const history = await proxmox.nodeUsage(node.name, 'hour', { signal }).catch(() => [])
+    const history = await bestEffort(
+      proxmox.nodeUsage(node.name, 'hour', { signal }),
+      'the card names a missing history',
+      [],
+    )
     return { node, history, statistics: isReporting(node, history) ? 'current' : 'missing' }
   }
 
@@ -140,8 +145,12 @@ export async function readGuestPast(
 ): Promise<GuestPast> {
   const signal = AbortSignal.timeout(timeoutMs)
   const [history, tasks] = await Promise.all([
-    proxmox.guestUsageLastHour(guest, { signal }).catch(() => []),
-    proxmox.tasks(guest.node, { source: 'all', limit: 200 }, { signal }).catch(() => []),
+    bestEffort(proxmox.guestUsageLastHour(guest, { signal }), 'the card names a missing history', []),
+    bestEffort(
+      proxmox.tasks(guest.node, { source: 'all', limit: 200 }, { signal }),
+      'the tasks of the cluster are used too',
+      [],
+    ),
   ])
   return { history, tasks }
 }

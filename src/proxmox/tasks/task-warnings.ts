@@ -1,3 +1,4 @@
+import { bestEffort } from '../../core/evidence/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Proxmox } from '../port.ts'
 
@@ -27,7 +28,10 @@ export async function readTaskWarnings(
 ): Promise<string[]> {
   let lines = logTail
   if (exit !== 'OK' || hidesFailuresPattern.test(upid)) {
-    const page = await proxmox.taskLog(upid, { start: 0, limit: searchedLineCount }).catch(() => undefined)
+    const page = await bestEffort(
+      proxmox.taskLog(upid, { start: 0, limit: searchedLineCount }),
+      'the end of the log is known, and the job reads its result back',
+    )
     lines = [...(page?.lines ?? []), ...logTail]
   }
 

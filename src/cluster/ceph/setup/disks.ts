@@ -15,7 +15,7 @@ export const ChosenDisk = z.object({
 })
 export type ChosenDisk = z.output<typeof ChosenDisk>
 
-type DiskState = 'empty' | 'has-data' | 'osd' | 'in-use' | 'failing' | 'usb' | 'small' | 'shared'
+type DiskState = 'empty' | 'has-data' | 'osd' | 'in-use' | 'failing' | 'odd-smart' | 'usb' | 'small' | 'shared'
 
 export interface Disk extends ChosenDisk {
   state: DiskState
@@ -64,6 +64,7 @@ function classifyDisk(disk: DiskRow, partitions: DiskRow[]): DiskState {
 
   const isWornOut = (disk.lifeLeft ?? 100) < minLifeLeftPercent
   if (isWornOut || classifySmartHealth(disk.health) === 'failing') return 'failing'
+  if (classifySmartHealth(disk.health) === 'implausible') return 'odd-smart'
   if (disk.type === 'usb') return 'usb'
   if (disk.size < minDiskBytes) return 'small'
   return disk.used || partitions.length > 0 ? 'has-data' : 'empty'

@@ -1,4 +1,5 @@
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../../core/evidence/observed.ts'
 import type { CallOptions, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
 import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
@@ -29,7 +30,13 @@ export async function readDetails(proxmox: Proxmox, status: CephStatus, options:
 
   const rows = resources.storages.filter(({ node }) => onlineNodes.includes(node))
   const [osds, storages] = await Promise.all([
-    status.hasActiveManager ? proxmox.cephOsds(chooseCephNode(status, members), options).catch(() => []) : [],
+    status.hasActiveManager
+      ? bestEffort(
+          proxmox.cephOsds(chooseCephNode(status, members), options),
+          'the counts of OSDs come from the status',
+          [],
+        )
+      : [],
     readStorageUsage(proxmox, rows, options),
   ])
   return { osds, onlineNodes, storages }

@@ -16,6 +16,10 @@ const statusEn = {
       'Ceph does not answer: its monitors have no quorum, or are holding an election. Without quorum, guests with disks on Ceph hang.',
     next: 'Try again in 15 seconds. If it stays, power on the nodes that are off, and start their monitors in Proxmox: node → Ceph → Monitor.',
   },
+  unfamiliar: {
+    cause: 'Some data is in the state "{word}", which Quorum does not know.',
+    next: 'Look at Ceph in the web interface of Proxmox.',
+  },
   unreadable: {
     cause: 'The state of Ceph is unknown: it could not be read.',
     next: 'Check the connection and the rights: `doctor`',
@@ -45,6 +49,10 @@ const statusEs: Same<typeof statusEn> = {
     cause:
       'Ceph no responde: sus monitores no tienen quórum o están en una elección. Sin quórum, los guests con discos en Ceph se bloquean.',
     next: 'Reintenta en 15 segundos. Si sigue así, enciende los nodos apagados e inicia sus monitores en Proxmox: nodo → Ceph → Monitor.',
+  },
+  unfamiliar: {
+    cause: 'Hay datos en el estado «{word}», que Quorum no conoce.',
+    next: 'Revisa Ceph en la interfaz web de Proxmox.',
   },
   unreadable: {
     cause: 'El estado de Ceph es desconocido: no se pudo leer.',
