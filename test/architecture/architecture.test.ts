@@ -85,6 +85,13 @@ const broken: Record<string, Project[]> = {
     { 'src/engine/jobs/queue.ts': `import { env } from 'node:process'\nexport const url = env.REDIS_URL` },
     { 'commands/vm/list.ts': `export default process['env'].HOME` },
   ],
+  'a failure becomes a value only through observe or bestEffort': [
+    { 'src/cluster/ha/votes.ts': 'const votes = await proxmox.votes().catch(() => [])' },
+    { 'src/cluster/ha/votes.ts': 'const flags = await proxmox.cephFlags().catch((): string[] => [])' },
+  ],
+  'only judgeLiveness compares the status of a node': [
+    { 'src/cluster/ha/up.ts': `const isUp = node.status !== 'offline'` },
+  ],
   'no folder is named utils': [{ 'src/engine/jobs/utils/sleep.ts': '' }, { 'test/util/ports.ts': '' }],
   'a relative import ends in .ts': [
     { 'src/engine/jobs/queue.ts': `import { lock } from './lock.js'` },

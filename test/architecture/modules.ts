@@ -16,6 +16,7 @@ export interface Import {
 export interface Module {
   /** From the root, with slashes. */
   readonly path: string
+  readonly source: string
   readonly imports: readonly Import[]
   readonly readsEnvironment: boolean
   readonly exportsDefault: boolean
@@ -33,6 +34,7 @@ export function parseModule(path: string, source: string): Module {
 
   return {
     path,
+    source,
     imports: imports.map((found) => ({ ...found, ...target(path, found.specifier) })),
     readsEnvironment: needsTree && readsEnvironment(parsed.program),
     exportsDefault: exportNames.some(({ kind, name }) => String(kind) === 'Default' || name === 'default'),

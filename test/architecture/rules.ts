@@ -114,6 +114,19 @@ export interface Rule {
   faults(modules: readonly Module[]): string[]
 }
 
+/** `.catch(() => {})` gives no value, so no claim can rest on it. */
+const droppedError =
+  /\.catch\(\s*(?:unknown|\(\w*\)(?:: [^=]+)? =>\s*(?:undefined|null|true|false|\d+|\[\]|\(\{\}\)|'[^']*'(?: as const)?)),?\s*\)/
+const nodeStatusComparison = /\bstatus [!=]== '(?:online|offline)'/
+
+/** These read no cluster, or are the judges themselves. */
+const needsNoEvidence = /^(?:test|src\/(?:simulator|chat\/web\/page|core\/evidence))\//
+
+const findInProduct =
+  (pattern: RegExp) =>
+  (modules: readonly Module[]): string[] =>
+    modules.filter(({ path, source }) => !needsNoEvidence.test(path) && pattern.test(source)).map(path)
+
 export const rules: readonly Rule[] = [
   { says: 'a folder imports only what its layer allows', faults: (modules) => modules.flatMap(forbiddenImports) },
   { says: 'a topic imports only the topics below it', faults: (modules) => modules.flatMap(newUpwardImports) },
@@ -129,6 +142,8 @@ export const rules: readonly Rule[] = [
     says: 'every command and every worker is a default export',
     faults: (modules) => modules.filter(isNamelessPiece).map(path),
   },
+  { says: 'a failure becomes a value only through observe or bestEffort', faults: findInProduct(droppedError) },
+  { says: 'only judgeLiveness compares the status of a node', faults: findInProduct(nodeStatusComparison) },
   { says: 'our files import each other in no circle', faults: circles },
 ]
 

@@ -32,7 +32,15 @@ const mainQuestions = /^(?:status|down|why|impact|ha status)\b/
 
 const readErrors = [fail('injected failure'), forbidden('/, Sys.Audit')]
 const doubtWords =
-  /unknown|unreadable|(?:cannot|could not|may not|not) (?:be )?(?:read|checked|see)|not answer|token lacks|injected failure|Permission check failed/i
+  /unknown|unreadable|(?:cannot|could not|may not|not) (?:be )?(?:read|checked|see)|not answer|nodes that answer|no usable answer|token lacks|injected failure|Permission check failed/i
+
+/** Lines and reads after whose failure a plan makes another choice, and says truly what it will do. */
+const otherTruePlans = [
+  // It downloads the template that it could not find.
+  /^ct create .*\/content$/,
+  // It takes a node whose bridges it could read.
+  /^(?:vm migrate|node drain) .*any_bridge$/,
+]
 
 export const doubtfulReads: Scenario = {
   name: 'doubtful-reads',
@@ -90,7 +98,8 @@ async function tryLine(harness: CommandHarness, line: string, tried: Tried): Pro
     })
     const fault = findFalseClaim(failedCard, truth)
     tried.points += 1
-    if (fault) tried.failures.push(`${line}: with ${error.status} for ${read}, it ${fault}`)
+    const isOtherPlan = failedCard.state === 'plan' && otherTruePlans.some((trial) => trial.test(`${line} ${read}`))
+    if (fault && !isOtherPlan) tried.failures.push(`${line}: with ${error.status} for ${read}, it ${fault}`)
 
     for (const { name, badWord, put } of listStatePlaces(reply.data)) {
       const card = await planWith(() => new Reply(put(madeUpWord), reply.extra))
@@ -167,7 +176,7 @@ function findFalseClaim(card: Claims, truth: Claims): string | undefined {
   if (card.state === 'ok' && truth.state !== 'ok') return 'turns green'
 
   const countDoubts = ({ statements }: Claims) => statements.filter((statement) => doubtWords.test(statement)).length
-  const added = card.statements.filter((statement) => !truth.statements.includes(statement))
+  const added = card.statements.filter((statement) => !truth.statements.some((told) => told.startsWith(statement)))
   if (countDoubts(card) > countDoubts(truth) || added.some((statement) => doubtWords.test(statement))) return undefined
 
   const lostWarning = truth.warnings.find((warning) => !card.warnings.includes(warning))
