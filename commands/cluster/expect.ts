@@ -5,6 +5,7 @@ import { readAnsweringNodes } from '../../src/cluster/nodes/membership/dead-node
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
+import { describeReason } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
 import clusterExpect from '../../workers/cluster/cluster-expect.ts'
 
@@ -27,6 +28,7 @@ export default defineCommand({
         how: 'How',
         howText: 'The API cannot do this. You get a line to run as root on {node}, and Quorum checks the result.',
         risk: 'Confirm only if you have seen that the power of {offline} is off. If only the network has failed, both sides get quorum (split brain): HA starts guests a second time, which destroys their data.',
+        votesUnread: 'These numbers may be wrong, because the votes or the QDevice cannot be read: {reason}',
         qdevice:
           'The QDevice is not connected. Try to bring it back first: its vote restores quorum without this risk.',
       },
@@ -44,6 +46,7 @@ export default defineCommand({
         howText:
           'La API no puede hacerlo. Recibes una línea para ejecutar como root en {node}, y Quorum revisa el resultado.',
         risk: 'Confirma solo si viste que no hay energía en {offline}. Si solo falla la red, ambos lados tendrán quórum (split brain): HA inicia los guests por segunda vez, lo que destruye sus datos.',
+        votesUnread: 'Estos números pueden estar mal, porque no se pueden leer los votos o el QDevice: {reason}',
         qdevice:
           'El QDevice no está conectado. Intenta recuperarlo primero: su voto devuelve el quórum sin este riesgo.',
       },
@@ -81,6 +84,7 @@ export default defineCommand({
     const warnings = [say('risk', { offline: offline.join(', ') })]
     const { qdevice } = voters
     const wouldQdeviceHelp = qdevice && !qdevice.isConnected && present + qdevice.votes >= needed
+    if (voters.unread) warnings.push(say('votesUnread', { reason: describeReason(voters.unread, asker.language) }))
     if (wouldQdeviceHelp) warnings.push(say('qdevice'))
 
     return run(clusterExpect.job({ node, voteCount: present, offline }), {

@@ -1,4 +1,5 @@
 // A drain migrates all guests off a node, so that the node can be maintained.
+import { hasGap } from '../../core/evidence/ha-protection.ts'
 import type { Words } from '../../core/ports.ts'
 import { freeMemoryOf } from '../guests/free-memory.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
@@ -98,14 +99,16 @@ function chooseTarget(context: DrainContext, guest: ModelGuest, prediction: Pred
 /** Finds the node to which HA moves the guest, among those where it can start. */
 function chooseByHa(
   model: ClusterModel,
-  { sid, state, node }: ManagedGuest,
+  { sid, state, node, protection }: ManagedGuest,
   candidates: readonly string[],
   prediction: Prediction | undefined,
 ): TargetChoice {
   if (state === 'error') return { why: 'error' }
   if (model.disarmed) return { why: 'disarmed' }
   if (state === 'freeze') return { why: 'frozen' }
+  if (protection?.verdict === 'unknown') return { why: 'ha-unknown' }
   if (node === undefined) return { why: 'not-taken' }
+  if (hasGap(protection, 'no-manager') || hasGap(protection, 'dead-lrm')) return { why: 'ha-down' }
 
   const { affinities } = model
   const places: Record<string, Placement> = {}

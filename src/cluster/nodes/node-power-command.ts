@@ -132,6 +132,8 @@ export function nodePowerCommand(
 
 function describeVotes({ before, after }: Impact, words: Words): Field {
   const { power } = words.hosts
+  if (before.unread) return { name: power.votes, value: describeQuorum(before, words), tone: 'unknown' }
+
   const votes = { before: before.present, after: after.present, needed: after.needed, expected: after.expected }
   const field: Field = { name: power.votes, value: fill(power.votesLowered, votes), tone: 'warning' }
   if (hasLoweredVotes(before)) return field

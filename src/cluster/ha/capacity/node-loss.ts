@@ -24,7 +24,7 @@ export type NodeLoss =
   /** `no-room`: these guests fit on no single node. `forbidden`: HA may use none for them. */
   | { verdict: 'no-room' | 'forbidden'; node: string; names: string[] }
   /** `manualCount` of the guests are not restarted by HA. */
-  | { verdict: 'fits'; node: string; guestCount: number; manualCount: number }
+  | { verdict: 'fits'; node: string; guestCount: number; manualCount: number | 'unknown' }
 
 /** VMs that are counted as if they ran already. */
 interface Additions {
@@ -166,7 +166,8 @@ function distribute(displaced: readonly Displaced[], survivors: readonly Node[],
   if (names.length > 0) return { verdict: 'no-room', node, names }
 
   const manualCount = displaced.filter(({ prediction }) => prediction?.outcome !== 'moves').length
-  return { verdict: 'fits', node, guestCount: displaced.length, manualCount }
+  const isHaUnknown = displaced.some(({ prediction }) => prediction?.outcome === 'unknown')
+  return { verdict: 'fits', node, guestCount: displaced.length, manualCount: isHaUnknown ? 'unknown' : manualCount }
 }
 
 /** Without a certain target, the node that the guest fills best: that keeps large gaps for other guests. */

@@ -39,6 +39,7 @@ export function describeLoss(loss: NodeLoss, texts: CapacityTexts): string {
   if (loss.guestCount === 0) return fill(texts.loss.empty, { node })
 
   const fits = fill(sentence, { node, count: loss.guestCount })
+  if (loss.manualCount === 'unknown') return `${fits} ${texts.loss.haUnknown}`
   if (loss.manualCount === 0) return fits
   if (loss.manualCount === loss.guestCount) return `${fits} ${texts.loss.allManual}`
   return `${fits} ${fill(texts.loss.manual, { count: loss.manualCount })}`

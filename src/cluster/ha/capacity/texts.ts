@@ -34,7 +34,8 @@ const en = {
     'only-node': '{node} is the only node that is online: if it fails, nothing takes over.',
     'quorum-lost':
       'If {node} (the largest node) fails, the cluster has no quorum, and no guest can start, however much memory is free.',
-    'quorum-unknown': 'Whether the cluster keeps quorum without {node} is unknown: its expected votes were lowered.',
+    'quorum-unknown':
+      'Whether the cluster keeps quorum without {node} is unknown: its votes cannot be read, or its expected votes were lowered.',
     'needs-cache':
       'If {node} (the largest node) fails, its guests fit on the others only if ZFS gives up enough cache.',
     overfills: 'If {node} (the largest node) fails, HA puts {missing} more on {target} than it has free.',
@@ -44,6 +45,7 @@ const en = {
     fits: 'If {node} (the largest node) fails, the other nodes have the memory for its {count} guests.',
     empty: 'If {node} (the largest node) fails, no guest needs another node: none runs on it.',
     manual: 'HA would not restart {count} of them.',
+    haUnknown: 'Whether HA restarts them is unknown.',
     allManual: 'But none is restarted by HA: somebody would have to move them.',
   },
   notes: {
@@ -136,7 +138,8 @@ export const capacityTexts: Bilingual<typeof en> = {
       'only-node': '{node} es el único nodo en línea: si falla, nada lo reemplaza.',
       'quorum-lost':
         'Si falla {node} (el nodo más grande), el clúster queda sin quórum y ningún guest puede iniciar, aunque sobre memoria.',
-      'quorum-unknown': 'Se desconoce si el clúster conserva el quórum sin {node}: se redujeron sus votos esperados.',
+      'quorum-unknown':
+        'Se desconoce si el clúster conserva el quórum sin {node}: no se pueden leer sus votos, o se redujeron sus votos esperados.',
       'needs-cache':
         'Si falla {node} (el nodo más grande), sus guests caben en los demás solo si ZFS cede suficiente caché.',
       overfills: 'Si falla {node} (el nodo más grande), HA pone en {target} {missing} más de lo que tiene libre.',
@@ -147,6 +150,7 @@ export const capacityTexts: Bilingual<typeof en> = {
       fits: 'Si falla {node} (el nodo más grande), los demás nodos tienen memoria para lo que ejecuta: {count} guests.',
       empty: 'Si falla {node} (el nodo más grande), ningún guest necesita otro nodo: no ejecuta ninguno.',
       manual: 'HA no reiniciaría {count} de ellos.',
+      haUnknown: 'No se sabe si HA los reinicia.',
       allManual: 'Pero HA no reinicia ninguno: alguien tendría que moverlos.',
     },
     notes: {
