@@ -1,0 +1,76 @@
+/** Programs that read the answers of an earlier release keep working. releases/record-answers.ts writes the recordings. */
+import { readFileSync } from 'node:fs'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { forPeople, type Message, withTextForPrograms } from '../../../src/core/message.ts'
+import { readLine } from '../../../src/core/orders/read-order.ts'
+import { catalogue } from '../../commands/fixtures/harness.ts'
+import { type AcceptedDifference, acceptedDifferences, releases } from './releases/accepted-differences.ts'
+import { askAll, openExampleCluster, type Recording, readRecording } from './releases/answers.ts'
+import { compareAnswers, compareValue } from './releases/compare-answers.ts'
+
+interface Difference {
+  line: string
+  text: string
+}
+
+function compareRights({ rights }: Recording): Difference[] {
+  return Object.entries(rights).flatMap(([line, { role, risk }]) => {
+    const { command } = readLine(line, catalogue).entry
+    const texts = [...compareValue('role', role, command.role), ...compareValue('risk', risk, command.risk)]
+    return texts.map((text) => ({ line, text }))
+  })
+}
+
+function covers({ commands, difference }: AcceptedDifference, { line, text }: Difference): boolean {
+  const isSameCommand = commands?.some((command) => line.startsWith(command)) ?? true
+  return isSameCommand && difference.test(text)
+}
+
+test.each(releases)('the examples of %s are answered as it answered them', async (release) => {
+  const recording = await readRecording(release)
+  const { harness, close } = await openExampleCluster()
+  onTestFinished(close)
+  const answers = await askAll(harness, recording.lines)
+
+  const differences = compareRights(recording)
+  for (const [line, before] of Object.entries(recording.answers)) {
+    for (const text of compareAnswers(before, answers[line]!)) differences.push({ line, text })
+  }
+
+  const accepted = acceptedDifferences.filter(({ until }) => releases.indexOf(release) <= releases.indexOf(until))
+  const breaks = differences.filter((found) => !accepted.some((entry) => covers(entry, found)))
+  const unused = accepted.filter(
+    (entry) => entry.until === release && !differences.some((found) => covers(entry, found)),
+  )
+  expect.soft(breaks.map(({ line, text }) => `${line}: ${text}`)).toEqual([])
+  expect.soft(unused, 'accepted differences that no longer occur').toEqual([])
+})
+
+test('the upgrade guide names each command with an accepted difference', () => {
+  const guide = readFileSync('docs/guide/upgrading.md', 'utf8')
+  const commands = acceptedDifferences.flatMap((entry) => entry.commands ?? [])
+  expect(commands.filter((command) => !guide.includes(`\`${command}\``))).toEqual([])
+})
+
+describe('a changed card', () => {
+  const fields = [{ name: 'Status', value: 'running' }]
+  const table = { columns: ['Name', 'Links'], rows: [['pve1', '10.0.0.1']] }
+  const card: Message = { title: 'Nodes', state: 'ok', fields, table }
+
+  test.each<[string, Partial<Message>]>([
+    ['state: "ok" is now "info"', { state: 'info' }],
+    ['field Status is gone', { fields: [] }],
+    ['field Status: "running" is now "up"', { fields: [{ name: 'Status', value: 'up' }] }],
+    ['column 1: "Links" is now "Id"', { table: { ...table, columns: ['Name', 'Id', 'Links'] } }],
+    ['row pve1 is gone', { table: { ...table, rows: [] } }],
+  ])('is reported: %s', (difference, change) => {
+    expect(compareAnswers(card, { ...card, ...change })).toEqual([difference])
+  })
+
+  test('may gain a text that people do not see, but not lose it', () => {
+    const withText = withTextForPrograms(card)
+    expect(forPeople(withText)).toEqual(card)
+    expect(compareAnswers(card, withText)).toEqual([])
+    expect(compareAnswers(withText, card)).toEqual(['key text is gone'])
+  })
+})
