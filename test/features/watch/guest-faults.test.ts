@@ -26,8 +26,8 @@ class Cluster {
     this.nowSeconds += 3600
   }
 
-  list(change: Partial<ListedGuest>): this {
-    this.guest = { ...this.guest!, ...change }
+  list(change: Partial<Omit<ListedGuest, 'status'>> & { status?: string }): this {
+    this.guest = { ...this.guest!, ...change } as ListedGuest
     return this
   }
 
