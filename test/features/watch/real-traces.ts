@@ -43,7 +43,7 @@ interface Known {
 const names = ['pve1', 'pve2', 'pve3']
 const everySeconds = 2
 /** The story goes on as it ended for so long. */
-const tailSeconds = 24
+const tailSeconds = 50
 
 /** @param t0 the moment 0 on the cluster's clock, seconds */
 export function traceFrames(name: string, t0: number): Frame[] {
