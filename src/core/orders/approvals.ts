@@ -4,6 +4,7 @@ import { CardStage } from '../cards/outbox.ts'
 import { describeRequest } from '../cards/request.ts'
 import { approvalClasses, type ChangePlan } from '../command.ts'
 import type { DispatchServices } from '../events.ts'
+import { bestEffort } from '../evidence/observed.ts'
 import { fill } from '../language.ts'
 import type { Action, Message, Target } from '../message.ts'
 import type { Words } from '../ports.ts'
@@ -186,7 +187,11 @@ async function planInLanguageOf(
 ): Promise<ChangePlan> {
   if (language === order.language) return plan
 
-  const translated = await planOrder({ ...order, language }, services).catch(() => plan)
+  const translated = await bestEffort(
+    planOrder({ ...order, language }, services),
+    'the same plan is shown untranslated',
+    plan,
+  )
   const isSame =
     translated.kind !== 'answer' && planHash(order, translated, services) === planHash(order, plan, services)
   return isSame ? translated : plan

@@ -1,3 +1,4 @@
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { Redis } from './redis.ts'
 
 /** `INFO` and some of `CONFIG` of a Redis. Hosted ones often refuse `CONFIG`; then it is empty. */
@@ -9,7 +10,11 @@ export interface RedisLook {
 /** Rejects when Redis does not answer. */
 export async function lookAtRedis(redis: Redis): Promise<RedisLook> {
   const info = parseInfo(await redis.info())
-  const config = await redis.config('GET', 'appendfsync').catch(() => [])
+  const config = await bestEffort(
+    redis.config('GET', 'appendfsync'),
+    'hosted servers forbid CONFIG, and the setting then stays unknown',
+    [],
+  )
   const pairs = config as string[]
   return {
     info,

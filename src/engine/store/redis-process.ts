@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Redis } from 'ioredis'
+import { bestEffort } from '../../core/evidence/observed.ts'
 
 /** The private Redis cannot be used. The message says what to do. */
 export class NoPrivateRedis extends Error {
@@ -170,7 +171,7 @@ async function whyNot(code: number | null, log: string): Promise<string> {
     return 'Neither redis-server nor valkey-server is installed: install one (apt install redis-server, brew install redis), or set REDIS_URL to a Redis that runs.'
   }
 
-  const logText = await readFile(log, 'utf8').catch(() => '')
+  const logText = await bestEffort(readFile(log, 'utf8'), 'the log only adds detail to a failure', '')
   const logTail = logText.trim().split('\n').slice(-5).join('\n')
   return `The private Redis ended with code ${code}; the end of ${log}:\n${logTail}`
 }
