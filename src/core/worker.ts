@@ -98,11 +98,6 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
    */
   change(name: keyof E['steps'] & string, change: ChangeEffect, round?: number): Promise<'made' | 'there'>
   /**
-   * Enters a write into the job's journal that `effect` and `change` cannot make, such as a switch that a person turns. Call it
-   * before the write. If the job fails, its card lists the step as perhaps done.
-   */
-  noteWrite(name: keyof E['steps'] & string, round?: number): Promise<void>
-  /**
    * Asks the requester for a secret outside of the chat, and waits for it. It is kept in memory only, so after a crash the person
    * is asked again.
    * @throws Refused `no-secret` after ten minutes
@@ -179,7 +174,7 @@ export interface Outcome {
    * What the job has read back from the cluster to prove its result. If that is unknown, the card is a warning with the reason,
    * and neither `done` nor `title` is shown. A reading that shows a wrong result is a refusal or a warning.
    */
-  verified?: Observed<unknown>
+  verified: Observed<unknown>
   /** In place of `done`. */
   title?: string
   /** In place of "sent, result unknown", for a job that knows more than that although `verified` is unknown. */

@@ -170,7 +170,7 @@ test('a VM that ignores the shutdown request keeps running, and the card suggest
   expect(card.error?.hint).toContain(`vm stop ${vmid}`)
   expect(card.fields).toContainEqual({
     name: 'Left on the cluster',
-    value: `VM ${vmid} (mute) on pve2: running`,
+    value: `VM ${vmid} (mute) on pve2: running\nFailed, perhaps done in part: Send the request to Proxmox (${vmid})`,
   })
   expect(await done('vm shutdown mute timeout:5 force:true')).toMatchObject({ state: 'ok' })
 })

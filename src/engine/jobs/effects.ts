@@ -110,8 +110,8 @@ export class Effects {
     return 'made'
   }
 
-  /** See `RunContext.noteWrite`. It has a field of its own, since an intent would hold back a change of the same name. */
-  async note(field: string, label = this.#options.labelOf(field)): Promise<void> {
+  /** Enters a write into the journal that a person is about to be asked to make. */
+  async note(field: string, label: string): Promise<void> {
     const { ports, record, token } = this.#options
     await ports.runs.write(record.id, token, `noted:${field}`, {
       sentAt: ports.now(),

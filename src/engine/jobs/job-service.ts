@@ -18,6 +18,7 @@ import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import { attemptsAllowed } from './job-state.ts'
+import { isJournalComplete } from './journal.ts'
 import type { Locks } from './locks.ts'
 import { firstJobOf, isUrgent, type JobRecord, jobCard, lockRankOf, type Runs, readyAtOf, type View } from './runs.ts'
 
@@ -245,10 +246,12 @@ export class JobService implements Jobs {
     await this.#options.runs.setView(record.id, { state: 'cancelled', endedAt: this.#options.now() })
     await this.#options.ended?.add(record.id, 'cancelled')
 
+    const isCertain = isJournalComplete(await this.#options.runs.open(record.id))
+    const left = isCertain ? words.say.takenFromQueue : `${words.say.journalLost}.`
     const message: Message = {
       title: fill(words.say.droppedTitle, { title: record.title }),
       state: 'warning',
-      text: `${fill(words.say.stopped, { who: this.#options.nameOf(by) })} ${words.say.takenFromQueue}`,
+      text: `${fill(words.say.stopped, { who: this.#options.nameOf(by) })} ${left}`,
       fields: record.shows,
     }
     await this.#show(record, CardStage.final, message)

@@ -47,6 +47,10 @@ function judgeRequest(intent: Intent | undefined, result: unknown): Write['state
 export const mayHaveChanged = (intent: Intent | undefined): boolean =>
   intent !== undefined && (intent.state !== 'failed' || intent.mayBePartlyDone === true)
 
+/** After Redis has lost data, an empty journal proves nothing. But a scheduled job has written nothing before its time. */
+export const isJournalComplete = ({ record, lossAt }: StoredRun): boolean =>
+  record !== undefined && (lossAt === undefined || lossAt < (record.dueAtMs ?? 0))
+
 /** `2/apply#3` gives part 2 and the name `apply`. A step of the job itself has part 0. */
 export function parseStep(step: string): { part: number; name: string } {
   const [, part = 0, name = step] = /^(?:(\d+)\/)?([^#]*)/.exec(step) ?? []

@@ -11,7 +11,7 @@ import { fill } from '../../core/language.ts'
 import { jobIdOf } from '../../core/orders/order.ts'
 import type { Words } from '../../core/ports.ts'
 import { inRound, type Leftover, type RunContext, type WorkerWords } from '../../core/worker.ts'
-import { listWrites, type Write } from './journal.ts'
+import { isJournalComplete, listWrites, type Write } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
 import { hasSucceeded } from './run-tasks.ts'
 import type { JobRecord } from './runs.ts'
@@ -35,10 +35,10 @@ export async function describeLeftovers(run: EndedRun): Promise<string> {
     // A retry takes over the card of the failed job, so it answers for that job's writes too.
     const jobs = await Promise.all([...listEarlierJobs(record), record.id].map((id) => findLeftovers(id, run)))
     const writes = jobs.flatMap((job) => job.writes)
-    const { details, isJournalComplete } = jobs.at(-1)!
+    const { details, isComplete } = jobs.at(-1)!
 
     const lines = [...details, ...describeWrites(writes, run, words)]
-    if (!isJournalComplete) lines.push(describeUnknownLeftovers(words.say.journalLost, run))
+    if (!isComplete) lines.push(describeUnknownLeftovers(words.say.journalLost, run))
     return lines.join('\n') || words.say.nothingLeft
   } catch (error) {
     return describeUnknownLeftovers(error, run)
@@ -56,7 +56,7 @@ const listEarlierJobs = ({ card, run = 0 }: JobRecord): string[] =>
 async function findLeftovers(
   id: string,
   run: EndedRun,
-): Promise<{ details: string[]; writes: Write[]; isJournalComplete: boolean }> {
+): Promise<{ details: string[]; writes: Write[]; isComplete: boolean }> {
   const stored = await run.ports.runs.open(id)
   const isCurrent = id === run.record.id
   const record = isCurrent ? run.record : stored.record
@@ -66,12 +66,10 @@ async function findLeftovers(
   const isWorthAsking = record?.worker === run.record.worker && (isCurrent || writes.length > 0)
   const found = isWorthAsking ? await askWorker(record, run) : []
 
-  // A scheduled job has written nothing before its time.
-  const mayHaveLostWrites = stored.lossAt !== undefined && stored.lossAt >= (record?.dueAtMs ?? 0)
   return {
     details: found.filter((entry) => typeof entry === 'string'),
     writes: writes.filter((write) => !found.some((entry) => provesUndone(entry, write))),
-    isJournalComplete: stored.record !== undefined && !mayHaveLostWrites,
+    isComplete: isJournalComplete(stored),
   }
 }
 

@@ -101,7 +101,6 @@ function contextOfPart({ record, card, contextFor }: Parent, n: number, request:
     step: (name, work, round) => context.step(inPart(name), work, round),
     effect: (name, look, round) => context.effect(inPart(name), look, round),
     change: (name, look, round) => context.change(inPart(name), look, round),
-    noteWrite: (name, round) => context.noteWrite(inPart(name), round),
     secret: (name, ask) => context.secret(inPart(name), ask),
     follow: (name, upid) => context.follow(inPart(name), upid),
     shows: (fields) => context.shows(numbered(n, fields)),

@@ -255,7 +255,6 @@ export class Run {
       effect: (name, effect, round) => this.#effect(name, effect, round),
       change: (name, effect, round) =>
         this.#step(name, () => this.#effects.change(inRound(name, round), this.#withGuestCheck(effect)), round),
-      noteWrite: (name, round) => this.#effects.note(inRound(name, round)),
       secret: (name, ask) => this.#secret(name, ask),
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),

@@ -354,7 +354,9 @@ describe.concurrent('many guests, and expiry dates', { timeout: 120_000 }, () =>
       await chat.card(({ state }) => state !== 'running', 'the cancel', 'cancelling')
     })
     const card = await channel.type('vm snapshot tag:few name:s1 limit:1')
-    expect(fieldOf(card, 'Left on the cluster')).toBe('Done: few1\nBegun, result unknown: few2\nNot begun: few3')
+    expect(fieldOf(card, 'Left on the cluster')).toMatch(
+      /^Done: few1\nBegun, result unknown: few2\nNot begun: few3\nSteps done: Take the snapshot \(/,
+    )
     expect(guest('few3').snapshots).toEqual([])
   })
 
