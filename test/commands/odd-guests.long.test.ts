@@ -71,16 +71,10 @@ test.each([
   ['vm migrate mapped-gpu pve3', 'migrate-mapping'],
   ['vm migrate local-bridge pve3', 'migrate-bridge'],
   ['ha add mapped-gpu', 'ha-mapping'],
-  ['vm migrate no-parent pve1', 'migrate-snapshots'],
   ['vm template no-parent', 'has-snapshots'],
-  ['vm disk move no-parent scsi0 Storage', 'has-snapshots'],
   ['vm disk resize raw-windows efidisk0 +1G', 'fixed-size'],
-  ['vm disk resize physical-disk scsi1 +1G', 'not-a-volume'],
-  ['vm disk move physical-disk scsi2 vmfiles', 'foreign-disk'],
   ['vm disk move spice-usb scsi0 tank format:qcow2', 'no-qcow2'],
   ['vm disk move raw-windows tpmstate0 vmfiles format:qcow2', 'must-be-stopped'],
-  ['vm disk delete no-size unused0', 'disk-used-elsewhere'],
-  ['ct disk attach local-folder path:/media', 'path-in-use'],
 ])('%s is refused with %s', async (line, code) => expect((await harness.say(line)).error?.code).toBe(code))
 
 test.each([

@@ -66,14 +66,11 @@ describe('on a cluster', () => {
     expect(card.table?.rows.map(([name]) => name)).toEqual(['pve1', 'pve1', 'pve2', 'pve2'])
     expect(card.actions).toMatchObject([{ line: 'why pve3' }, { line: 'ceph plan nodes:pve1,pve2' }])
     expect((await say('ceph plan', 'es')).text).toContain('Se desconocen los de pve3.')
-    expect(await codeOf('ceph setup')).toBe('ceph-node-offline')
   })
 
   test('a disk with partitions is used only if it is named and another person approves', async () => {
     await open(1)
     node(1).hardware.disks[1]!.used = 'partitions'
-    expect(await codeOf('ceph setup')).toBe('ceph-few-disks')
-    expect(await codeOf('ceph setup wipe:yes')).toBe('ceph-wipe-unnamed')
     expect(await codeOf('ceph setup disks:sdb')).toBe('ceph-disk-has-data')
     expect(await codeOf('ceph setup disks:sda wipe:yes')).toBe('ceph-disk-in-use')
     const card = await say('ceph setup disks:pve1:sdb,PVE2:/dev/sdb,pve3:sdb wipe:yes')
@@ -98,7 +95,6 @@ describe('on a cluster', () => {
       'nodes:pve9': 'unknown-node',
       'network:10.9.9.0/24': 'ceph-no-address',
       'network:fast': 'ceph-bad-network',
-      local: 'ceph-name-taken',
       '1pool': 'ceph-bad-name',
     }
     for (const [given, code] of Object.entries(refusals)) expect(await codeOf(`ceph setup ${given}`), given).toBe(code)
@@ -199,12 +195,9 @@ describe('on a cluster', () => {
 
   test('with three OSDs a replacement warns of the missing copy, and refuses when fewer would remain', async () => {
     const sim = await open(1)
-    const pool = addCeph(sim).pools.find(({ name }) => name === 'vms')!
+    addCeph(sim)
     expect(await textOf('ceph osd replace osd.2')).toContain('one copy is missing')
     expect(await codeOf('ceph osd replace 9')).toBe('ceph-unknown-osd')
-    pool.minSize = 1
-    expect(await codeOf('ceph osd replace 2')).toBe('ceph-few-copies')
-    pool.minSize = 2
     pullDisk(sim, node(0), '/dev/sdb')
     await sim.clock.sleep(30)
     expect(await codeOf('ceph osd replace 2')).toBe('ceph-last-copy')

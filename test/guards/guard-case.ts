@@ -1,0 +1,201 @@
+/**
+ * Triggers one refusal on a new simulated cluster, whose clock moves only while something waits.
+ *
+ * A case without `meanwhile` is refused by its plan. With it, the line is confirmed and approved, the cluster then changes, and the
+ * worker's own code must refuse. The engine would plan again first, so this stands for a change after that last plan.
+ */
+import { expect, onTestFinished } from 'vitest'
+import { Refused } from '../../src/core/errors.ts'
+import { Secret } from '../../src/core/secret.ts'
+import type { JobRequest, Outcome, RunContext, WorkerWords } from '../../src/core/worker.ts'
+import { createProxmoxWriter } from '../../src/proxmox/client.ts'
+import { KnownNodes } from '../../src/proxmox/known-nodes.ts'
+import { addGuest } from '../../src/simulator/odd/add-guest.ts'
+import { cutPower } from '../../src/simulator/power.ts'
+import type { Scenario } from '../../src/simulator/scenarios.ts'
+import type { RunningSim } from '../../src/simulator/sim.ts'
+import { CommandHarness, catalogue, type Enqueued, words } from '../commands/fixtures/harness.ts'
+
+export type Change = (site: Site) => unknown
+
+export interface GuardCase {
+  code: string
+  line: string
+  /** @default cluster, with the stopped VM 100 `web` on pve3 and on shared storage */
+  scenario?: Scenario
+  given?: Change
+  /** Changes the cluster while the card waits for its confirmation. */
+  beforeConfirm?: Change
+  /** Changes the cluster before the job begins, or before its step `atStep`. */
+  meanwhile?: Change
+  atStep?: string
+  /** The calls that the job may still send after that change. Without it, there must be none. */
+  mayWrite?: RegExp
+}
+
+/** Reaches the simulator without sockets, because the TLS handshakes of so many new clusters are slow. */
+function connectInProcess({ endpoints, token, ca, connect }: RunningSim): CommandHarness['proxmox'] {
+  // A real machine may have the address that a simulated node names, so none is learned.
+  const nodes = Object.assign(new KnownNodes(), { connectInProcess: connect, learn: () => {} })
+  return createProxmoxWriter({ cluster: 'main', endpoints, nodes, auth: { token }, tls: { ca } })
+}
+
+/** What a case can do to its cluster. */
+export class Site {
+  readonly harness: CommandHarness
+  readonly writes: string[] = []
+  /** Takes the place of ADDRESS in the line. */
+  hostAddress = ''
+  readonly #rewrites: [path: RegExp, rewrite: (data: never) => unknown][] = []
+
+  constructor(harness: CommandHarness) {
+    this.harness = harness
+    this.cluster.clock.pause = this.cluster.clock.advance
+    this.cluster.intercept = async ({ method, path }, carryOut) => {
+      if (method !== 'GET') this.writes.push(`${method} ${path}`)
+
+      const reply = await carryOut()
+      const rewrite = this.#rewrites.find(([pattern]) => pattern.test(path))?.[1]
+      return rewrite ? Object.assign(reply, { data: rewrite(reply.data as never) }) : reply
+    }
+  }
+
+  get cluster() {
+    return this.harness.sim.cluster
+  }
+
+  get config() {
+    return this.node(1).config
+  }
+
+  node = (number: number) => this.cluster.nodes[number - 1]!
+  wait = (seconds: number) => this.cluster.clock.advance(seconds)
+  setKeys = (keys: object, vmid = 100) => Object.assign(this.config.guests.get(vmid)!.keys, keys)
+
+  /** Makes Proxmox report a state that the simulator does not reach by itself. */
+  rewrite<Data>(path: RegExp, rewrite: (data: Data) => unknown): void {
+    this.#rewrites.push([path, rewrite])
+  }
+
+  /** Adds VM 100 `web`, or replaces it. */
+  addVm(settings: Partial<Parameters<typeof addGuest>[1]> = {}) {
+    const { vmid = 100 } = settings
+    const keys = { scsi0: `Storage:vm-${vmid}-disk-0,size=1G` }
+    return addGuest(this.cluster, { vmid, name: 'web', node: 'pve3', state: 'stopped', keys, ...settings })
+  }
+
+  async addHaVm(): Promise<void> {
+    this.addVm({ state: 'ha' })
+    await this.wait(60)
+  }
+
+  async powerOff(...numbers: number[]): Promise<void> {
+    for (const number of numbers) cutPower(this.cluster, this.node(number))
+    await this.wait(40)
+  }
+}
+
+export const inTurn =
+  (...changes: Change[]): Change =>
+  async (site) => {
+    for (const change of changes) await change(site)
+  }
+
+export async function expectRefusal(guard: GuardCase): Promise<void> {
+  const { code, line, scenario = 'cluster', given, beforeConfirm, meanwhile, mayWrite } = guard
+  const harness = await CommandHarness.open({ scenario, speed: 0 })
+  Object.assign(harness.proxmox, connectInProcess(harness.sim))
+  onTestFinished(() => harness.close())
+  harness.grants.push({ role: 'admin', who: ['web:approver'] })
+
+  const site = new Site(harness)
+  if (scenario === 'cluster') site.addVm()
+  await given?.(site)
+  const card = await harness.say(line.replace('ADDRESS', site.hostAddress), 'admin')
+
+  if (meanwhile) {
+    expect(card.error).toBeUndefined()
+    if (harness.enqueued.length === 0) await harness.click(card.key, 'confirm', 'admin')
+    if (harness.enqueued.length === 0) await harness.click(card.key, 'approve', 'approver')
+
+    expect(await runToRefusal(site, harness.enqueued[0]!, guard)).toBe(code)
+    expect(site.writes.filter((call) => !mayWrite?.test(call))).toEqual([])
+    return
+  }
+
+  if (beforeConfirm) {
+    expect(card.state).toBe('waiting')
+    await beforeConfirm(site)
+    const { message, reply } = await harness.click(card.key, 'confirm', 'admin')
+    expect((message.error ?? reply?.error)?.code).toBe(code)
+  } else {
+    expect(card.error?.code).toBe(code)
+  }
+  expect(harness.enqueued).toEqual([])
+}
+
+/** Every wait of a job ends after this many reads, also one of days. */
+const readsPerWait = 3
+const secondsBetweenReads = 20
+
+async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: GuardCase): Promise<string> {
+  const { harness } = site
+  let hasChanged = false
+  async function changeOnce(): Promise<void> {
+    if (hasChanged) return
+    hasChanged = true
+    await meanwhile?.(site)
+    site.writes.length = 0
+  }
+
+  const { proxmox, drills, drains, power } = harness
+  const context: Partial<RunContext<unknown, WorkerWords>> = {
+    job: { ...job, attempt: 1, ordered: { node: job.node, at: job.since }, mayHaveActed: false },
+    proxmox,
+    words: words.en,
+    signal: new AbortController().signal,
+    effect: (_name, { send }) => send(),
+    async change(_name, { isDone, send }) {
+      if (await isDone()) return 'there'
+      await send()
+      return 'made'
+    },
+    async follow(_name, upid) {
+      await site.wait(secondsBetweenReads)
+      return { upid, exit: 'OK', log: [], starttime: job.since }
+    },
+    async step(name, work) {
+      if (name === atStep) await changeOnce()
+      return work()
+    },
+    async until(read) {
+      for (let count = 1; count < readsPerWait; count++) {
+        const value = await read()
+        if (value !== undefined) return value
+        await site.wait(secondsBetweenReads)
+      }
+      return read()
+    },
+    part: (_place, request) => run(request),
+    secret: async () => new Secret(harness.sim.root.password),
+    say: (key) => key,
+    shows: async () => {},
+    expectChanges: async () => {},
+    says: async () => {},
+    noteWrite: async () => {},
+    endExpectation: async () => {},
+    stopAsked: async () => undefined,
+  }
+  const run = ({ worker, payload }: JobRequest): Promise<Outcome> =>
+    worker.run({ ...context, drills, drains, power, payload } as never)
+
+  if (atStep === undefined) await changeOnce()
+  try {
+    await run({ worker: catalogue.worker(job.worker)!, payload: job.payload })
+    return 'the job has finished'
+  } catch (error) {
+    const refusal = error instanceof Refused ? error : harness.services.explain(error)
+    if (!refusal) throw error
+    return refusal.code
+  }
+}

@@ -1,0 +1,80 @@
+/** The refusals that have neither a case in this folder nor an example of their command. */
+
+const codes = (text: string): string[] => text.trim().split(/\s+/)
+
+/** These guard data or quorum, and another file of `npm test` triggers them. */
+export const guardsByQuickTest: Record<string, string[]> = {
+  'test/cluster/nodes/ownership.test.ts': ['ambiguous-entry', 'root-other-host'],
+  'test/commands/storage.test.ts': [
+    'is-base',
+    'lun-changed',
+    'lun-not-proved',
+    'lun-of-another',
+    'storage-other',
+    'vg-elsewhere',
+  ],
+  'test/commands/storage-download.test.ts': ['file-there', 'too-big'],
+  'test/cluster/nodes/cluster-joining.test.ts': [
+    'join-clock',
+    'join-guests',
+    'join-hosts-file',
+    'join-in-cluster',
+    'join-link',
+    'join-name-taken',
+    'join-other-host',
+    'join-range',
+    'join-version',
+    'join-would-lose',
+  ],
+  'test/cluster/nodes/cluster-address.test.ts': ['join-already-member'],
+}
+
+/** These report a failure, or end a wait that has lasted too long. */
+const results = codes(`
+  all-failed apt-disconnected apt-locked apt-unfinished ceph-no-new-disk ceph-no-result chrony-not-running
+  cluster-fell-silent create-failed create-no-quorum device-failed frozen-again guests-still-run ha-not-saved in-error
+  join-half-done join-no-vote join-without-certificate move-failed network-not-so network-still-pending never-back
+  no-quorum-yet node-not-saved node-without-api none-returned not-back not-rescued not-there-after not-woken
+  packages-not-installed policy-not-saved power-device realm-not-there realm-still-there replication-failed
+  replication-slow shutdown-interrupted still-cut still-listed still-moving still-no-quorum still-scheduled still-set
+  still-there still-up stopped-after-start storage-not-saved storage-still-there task-failed update-guests-away
+  update-guests-down update-old-kernel volume-still-there was-blocked
+`)
+
+/** These guard rights, secrets and the identity of a host. */
+const rights = codes(`
+  access-no-role access-role access-wish access-wish-elsewhere decide-again fingerprint-of-listed-host
+  join-certificate-changed join-foreign-certificate join-local-address join-name-reserved join-not-proxmox
+  join-not-simulated join-other-fingerprint last-admin no-access-token not-allowed private-key realm-changed
+  realm-other realm-ours realm-taken restore-needs-root restore-second-factor root-password root-second-factor
+  root-untrusted startup-outside-pools team-changed url-local url-secret
+`)
+
+/** These keep guests available, or placed as people want them. Nothing is lost without them. */
+const availability = codes(`
+  booted-since comment-gone device-test-failed ha-cannot-move ha-changed-meanwhile ha-error-first ha-in-maintenance
+  ha-is-blocked ha-is-busy ha-is-disarmed ha-is-ignored ha-node-not-ready ha-not-allowed ha-still-queued nothing-moves
+  on-battery only-closed-node rescue-closed-target too-early undrain-in-maintenance update-ha-policy
+  update-repositories update-storage-missing validate-closed
+`)
+
+/** The line names nothing, asks for what cannot be done, or needs a reading that has failed. */
+const impossible = codes(`
+  ambiguous-person answer-misfit backup-elsewhere bad-id bad-name bad-path balloon-too-large blueprint-cannot
+  cannot-disarm ceph-bad-name ceph-bad-network ceph-disk-other-class ceph-no-address ceph-no-network
+  ceph-other-release ceph-release-behind ceph-several-addresses ceph-unknown-osd clone-of-node-path
+  clone-to-local-storage container-lock disk-unused disk-without-snapshots drill-decided fixed-size
+  gateway-without-address guest-and-filter guest-names-unknown guest-names-unknown-near ha-bad-group-nodes ha-bad-name
+  ha-name-taken ha-since-nine has-name in-other-state incident-elsewhere installer-too-old is-a-group is-container
+  is-disarmed is-halted is-html is-paused is-starting iso-elsewhere join-bad-name join-no-answer join-offline-member
+  join-unknown-name linked-stays name-taken network-from-snippet network-no-port network-other-type network-so-already
+  network-which no-free-slot no-images-storage no-import no-install-listener no-links no-node no-node-large-enough
+  no-online-node no-other-node no-own-cluster no-qcow2 no-size-limit no-storage no-storage-for no-such-iso no-such-lun
+  no-wake-address no-zone node-offline node-too-small not-a-decision not-for-images not-on-target nothing-selected
+  other-first raw-disk-without-snapshots rescue-nothing snapshots-unsupported start-left-process storage-differs
+  storage-gone storage-of-kind storage-under-ha storages-unread template-in-vmids template-under-ha
+  template-without-disk too-little-memory twice two-storages unknown-backup unknown-guest unknown-person
+  unknown-schedule unknown-storage unknown-student unknown-vmids user-from-snippet which-schedule which-unused-disk
+`)
+
+export const refusalsThatGuardNeither: string[] = [...results, ...rights, ...availability, ...impossible]
