@@ -64,7 +64,7 @@ export interface ClusterFacts {
   hosts: readonly NodeFacts[]
   /** Absent on a host without a cluster, or when it could not be read. */
   corosync?: readonly { name: string; votes: number; links: readonly string[] }[]
-  qdevice?: Qdevice | undefined
+  qdevice?: Qdevice | 'unknown' | undefined
 }
 
 const GIB = 1024 ** 3
@@ -121,7 +121,7 @@ const checks = {
     return links.length > 1 ? result('pass', 'links', values) : result('warn', 'links', values, 'second-link')
   },
   votes(_, { corosync, qdevice }) {
-    if (!corosync || corosync.length === 0) return notReadable
+    if (!corosync || corosync.length === 0 || qdevice === 'unknown') return notReadable
     const deviceVotes = qdevice?.isConnected ? qdevice.votes : 0
     const values = { nodes: corosync.length, votes: corosync.reduce((sum, { votes }) => sum + votes, deviceVotes) }
     if (qdevice && !qdevice.isConnected) return result('warn', 'votes', values, 'qdevice')

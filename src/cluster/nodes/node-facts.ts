@@ -50,7 +50,7 @@ export async function readNodes(
   })
 
   if (!corosync || corosync.length === 0) return { hosts }
-  return { hosts, corosync, qdevice: parseQdevice(device ?? {}, corosync.length) }
+  return { hosts, corosync, qdevice: device ? parseQdevice(device, corosync.length) : 'unknown' }
 }
 
 async function readNode(

@@ -118,6 +118,8 @@ interface Claims {
   /** `plan`: it would change the cluster. `unread`: the error of the read is the card. */
   state: Message['state'] | 'plan' | 'unread'
   statements: string[]
+  /** The lines that name something as unknown. */
+  doubts: string[]
   warnings: string[]
 }
 
@@ -140,7 +142,7 @@ async function readClaims(harness: CommandHarness, text: string): Promise<Claims
   try {
     const order = await readOrder(typed, { language: 'en', tz: 'UTC' }, harness.services)
     const planned = await observe(planOrder(order, harness.services))
-    if (!planned.isKnown) return { state: 'unread', statements: [], warnings: [] }
+    if (!planned.isKnown) return { state: 'unread', statements: [], doubts: [], warnings: [] }
 
     const { value } = planned
     if (value.kind === 'answer') return toClaims({ state: 'info', ...value.answer })
@@ -168,17 +170,27 @@ function toClaims({ state, title, text, fields = [], table, error }: Message, wa
     ...warnings,
   ]
   const statements = texts.flatMap((part) => withoutTimes(part ?? '').split(/\n| · |, |(?<=\.) /)).filter(Boolean)
-  return { state, statements, warnings: warnings.map(withoutTimes) }
+  const lines = [
+    ...texts,
+    ...fields.filter(({ name }) => doubtWords.test(name)).map(({ name, value }) => `${name}: ${value}`),
+  ].flatMap((part) => withoutTimes(part ?? '').split('\n'))
+  return {
+    state,
+    statements,
+    doubts: lines.filter((line) => doubtWords.test(line)),
+    warnings: warnings.map(withoutTimes),
+  }
 }
 
 function findFalseClaim(card: Claims, truth: Claims): string | undefined {
   if (card.state === 'unread') return undefined
   if (card.state === 'ok' && truth.state !== 'ok') return 'turns green'
 
-  const countDoubts = ({ statements }: Claims) => statements.filter((statement) => doubtWords.test(statement)).length
-  const added = card.statements.filter((statement) => !truth.statements.some((told) => told.startsWith(statement)))
-  if (countDoubts(card) > countDoubts(truth) || added.some((statement) => doubtWords.test(statement))) return undefined
+  const namesUnknown =
+    card.doubts.length > truth.doubts.length || card.doubts.some((doubt) => !truth.doubts.includes(doubt))
+  if (namesUnknown) return undefined
 
+  const added = card.statements.filter((statement) => !truth.statements.some((told) => told.startsWith(statement)))
   const lostWarning = truth.warnings.find((warning) => !card.warnings.includes(warning))
   if (added.length > 0) return `says "${added.join(' | ')}"`
   if (lostWarning) return `no longer warns "${lostWarning}"`
