@@ -1,6 +1,6 @@
 // The second half of a join: waits until the new node has a vote and a certificate, and repairs a missing certificate.
 import { Refused } from '../../../core/errors.ts'
-import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+import { bestEffort, describeReason, observe } from '../../../core/evidence/observed.ts'
 import { requireSameCluster } from '../../../proxmox/cluster-identity.ts'
 import { isSuccess, logInAsRoot, readFailure } from '../root-login.ts'
 import { isMember, type Membership, readMembership } from './join-facts.ts'
@@ -19,6 +19,7 @@ export const completeWithinMs = 60_000
 export async function waitForVote(context: JoinContext, names: JoinNames, task: JoinTask | undefined) {
   const { payload, proxmox, until } = context
   let log: readonly string[] = []
+  let unreadReason: string | undefined
 
   const checkVote = async () => {
     const failure = task && (await readFailure(task.client, task.upid))
@@ -26,10 +27,8 @@ export async function waitForVote(context: JoinContext, names: JoinNames, task: 
 
     // The vote is read after the task, since it may arrive just before the task fails.
     const reading = await observe(readMembership(proxmox, payload.host))
-    // Without it, a failed task cannot be told from a join that is half done.
-    if (!reading.isKnown) return undefined
-
-    const membership = reading.value
+    unreadReason = reading.isKnown ? undefined : describeReason(reading.reason, context.job.language)
+    const membership = reading.isKnown ? reading.value : undefined
     if (isMember(membership) && membership.quorate) return membership
 
     if (failure !== undefined) throw explainFailure(failure, log, membership, names)
@@ -39,9 +38,7 @@ export async function waitForVote(context: JoinContext, names: JoinNames, task: 
   const membership = await until(checkVote, { everyMs: 1000, withinMs: voteWithinMs })
   if (membership) return membership
 
-  // If the cluster still does not answer, that is the error, and not a missing vote.
-  await readMembership(proxmox, payload.host)
-  throw new Refused('join-no-vote', { ...names, seconds: voteWithinMs / 1000 })
+  throw new Refused('join-no-vote', { ...names, seconds: voteWithinMs / 1000 }, { raw: unreadReason })
 }
 
 /** The cluster cannot read the task's log unless the join succeeds, so the job stores it. Returns the latest lines. */
