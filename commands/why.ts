@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { readStorageOutage } from '../src/cluster/storage/outages.ts'
+import { readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { reads } from '../src/core/needs.ts'

@@ -5,7 +5,7 @@ import { filterText, matchesFilters } from '../../src/cluster/guests/selection.t
 import { isBroken, isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { arg } from '../../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
+import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
@@ -15,6 +15,8 @@ import { formatDuration } from '../../src/core/time.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 
 const maxRows = 500
+/** What `running:true` lists. */
+const switchedOn: readonly GuestCondition[] = ['works', 'paused', 'starting', 'busy']
 const groupsInTitle = [
   'frozen',
   'broken',
@@ -128,7 +130,7 @@ export default defineCommand({
       .map((guest) => (online.has(guest.node) ? guest : { ...guest, status: 'unknown' as const }))
       .filter((guest) => guest.kind === kind)
       .filter((guest) => matchesFilters(guest, { ...args, node }))
-      .filter((guest) => args.running !== true || isWorking(guest))
+      .filter((guest) => args.running !== true || switchedOn.includes(judgeGuest(guest)))
       .filter(({ status }) => args.running !== false || status === 'stopped')
 
     const title = say(kind === 'qemu' ? 'vms' : 'containers', { cluster, count: listed.length })

@@ -66,6 +66,7 @@ const reasons = {
   'ha-local-disk': 'local-disk',
   'ha-cdrom': 'cdrom',
   'ha-storage': 'storage',
+  'ha-snippet': 'host-file',
   'ha-host-file': 'host-file',
   'ha-passthrough': 'passthrough',
   'ha-no-replica': 'local-disk',
@@ -115,7 +116,7 @@ export function findObstacles(
   function findMigrationReason({ code, values: { key, storage } }: StartBlocker): Obstacle['why'] | undefined {
     if (code === 'ha-template') return undefined
     // Proxmox migrates without looking at snippets, and many admins keep a copy on each node.
-    if (key === 'cicustom' || key === 'hookscript') return undefined
+    if (code === 'ha-snippet') return undefined
     if (code === 'ha-bridge' && !guest.running) return undefined
     if (key === cloudInit?.key && isLocalStorage(storage, site) && hasTargetStorage(storage)) return undefined
 

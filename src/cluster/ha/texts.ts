@@ -325,6 +325,10 @@ export const haErrorsEn = {
     says: '{key} of {name} is on {storage}, which {nodes} cannot reach: it cannot start there.',
     hint: 'storage update {storage} nodes:NODES   # or add it anyway: ha add {guest} anyway:true',
   },
+  'ha-snippet': {
+    says: '{name} needs the snippet {storage}, which is not shared: it starts only on a node with its own copy.',
+    hint: 'ha add {guest} anyway:true   # if every node has it',
+  },
   'ha-host-file': {
     says: '{key} of {name} is {storage}, a file or device of its node: it cannot start on another node.',
     hint: 'ha add {guest} anyway:true   # if every node has it',
@@ -420,6 +424,10 @@ const errors: Record<keyof typeof haErrorsEn, string | { says: string; hint: str
   'ha-storage': {
     says: '{key} de {name} está en {storage}, al que {nodes} no llega: ahí no se puede iniciar.',
     hint: 'storage update {storage} nodes:NODES   # o agregar igual: ha add {guest} anyway:true',
+  },
+  'ha-snippet': {
+    says: '{name} necesita el snippet {storage}, que no es compartido: solo se inicia en un nodo con su propia copia.',
+    hint: 'ha add {guest} anyway:true   # si todos los nodos lo tienen',
   },
   'ha-host-file': {
     says: '{key} de {name} es {storage}, un archivo o dispositivo de su nodo: no se puede iniciar en otro.',

@@ -279,6 +279,7 @@ const codeOfBlocker: Record<StartBlocker['code'], PredictionCode> = {
   'ha-local-disk': 'local-disk',
   'ha-cdrom': 'cdrom',
   'ha-storage': 'storage',
+  'ha-snippet': 'snippet',
   'ha-host-file': 'local-disk',
   'ha-passthrough': 'passthrough',
   'ha-no-replica': 'no-replica',

@@ -13,6 +13,7 @@ export interface StartBlocker {
     | 'ha-cdrom'
     | 'ha-storage'
     | 'ha-host-file'
+    | 'ha-snippet'
     | 'ha-passthrough'
     | 'ha-mapping'
     | 'ha-bridge'
@@ -67,7 +68,7 @@ export function findStartBlockers(
   // Quorum's tokens may not list snippets, so a copy on the local storage of another node cannot be seen.
   for (const { key, volid, storage } of snippets) {
     const isSharedWith = (node: string) => !isLocalStorage(storage, facts) && hasStorage(node, storage, facts)
-    addBlockers(key, volid, (node) => (isSharedWith(node) ? undefined : 'ha-host-file'))
+    addBlockers(key, volid, (node) => (isSharedWith(node) ? undefined : 'ha-snippet'))
   }
 
   for (const device of devices) {

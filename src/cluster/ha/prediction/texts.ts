@@ -51,6 +51,8 @@ export const impactEn = {
     storage: 'Its {key} is on {storage}, which {nodes} cannot reach. HA tries {to}, where it cannot start.',
     cdrom:
       'The ISO image in {key} is on {storage}, which {nodes} cannot reach. HA tries {to}, where it cannot start. To eject it: vm cdrom {guest} eject drive:{key}',
+    snippet:
+      'It needs the snippet {storage}, which is not shared. HA tries {to}, where it starts only with a copy of it.',
     passthrough: 'It uses a device of {node} ({key}). HA tries {to}, where it cannot start.',
     'no-replica': 'Its {key} on {storage} has no replica on {nodes}. HA tries {to}, where it cannot start.',
     mapping:
@@ -184,6 +186,8 @@ export const impactEs: Same<typeof impactEn> = {
     storage: 'Su {key} está en {storage}, al que {nodes} no llega. HA prueba {to}, donde no se puede iniciar.',
     cdrom:
       'La imagen ISO de {key} está en {storage}, al que {nodes} no llega. HA prueba {to}, donde no se puede iniciar. Para expulsarla: vm cdrom {guest} eject drive:{key}',
+    snippet:
+      'Necesita el snippet {storage}, que no es compartido. HA prueba {to}, donde solo se inicia si hay una copia.',
     passthrough: 'Usa un dispositivo de {node} ({key}). HA prueba {to}, donde no se puede iniciar.',
     'no-replica': 'Su {key} en {storage} no tiene réplica en {nodes}. HA prueba {to}, donde no se puede iniciar.',
     mapping: 'Su {key} usa el mapeo {storage}, que no incluye a {nodes}. HA prueba {to}, donde no se puede iniciar.',

@@ -74,6 +74,8 @@ export const reasonsEn = {
   'rule-ignored': 'Proxmox ignores rule {rule}, which names it, because it cannot be fulfilled:',
   'storage-lacking': '{key} is on storage {storage}, which {nodes} cannot reach: it cannot run there.',
   'replica-lacking': '{key} has no replica on {nodes}: it cannot run there.',
+  'snippet-lacking':
+    '{key} needs the snippet {storage}, which is not shared: it starts on {nodes} only with a copy there.',
   'device-lacking': '{key} is a device or folder of one node: it cannot run on {nodes}.',
   'bridge-lacking': '{key} uses the bridge {storage}, which is missing on {nodes}: it cannot start there.',
   'mapping-lacking': '{key} uses the mapping {storage}, which has no entry for {nodes}: it cannot run there.',
@@ -156,6 +158,8 @@ export const reasonsEs: Same<typeof reasonsEn> = {
   'rule-ignored': 'Proxmox ignora la regla {rule}, que la nombra, porque no se puede cumplir:',
   'storage-lacking': '{key} está en el almacenamiento {storage}, al que {nodes} no llega: ahí no se puede iniciar.',
   'replica-lacking': '{key} no tiene réplica en {nodes}: ahí no se puede iniciar.',
+  'snippet-lacking':
+    '{key} necesita el snippet {storage}, que no es compartido: solo se inicia en {nodes} si ahí hay una copia.',
   'device-lacking': '{key} es un dispositivo o una carpeta de un solo nodo: no se puede iniciar en {nodes}.',
   'bridge-lacking': '{key} usa el bridge {storage}, que falta en {nodes}: ahí no se puede iniciar.',
   'mapping-lacking': '{key} usa el mapeo {storage}, que no incluye a {nodes}: ahí no se puede iniciar.',

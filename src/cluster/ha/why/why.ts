@@ -197,6 +197,7 @@ const reasonByBlocker: Record<StartBlocker['code'], Reason['code']> = {
   'ha-cdrom': 'storage-lacking',
   'ha-storage': 'storage-lacking',
   'ha-no-replica': 'replica-lacking',
+  'ha-snippet': 'snippet-lacking',
   'ha-host-file': 'device-lacking',
   'ha-passthrough': 'device-lacking',
   'ha-bridge': 'bridge-lacking',

@@ -1,5 +1,6 @@
 /** The answer to `why GUEST`: what is the matter with it, what happens next, and what to do. */
 
+import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
 import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import type { WithWords } from '../../../cluster/guests/guest-command.ts'
@@ -14,7 +15,6 @@ import {
 import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
-import { describeOutage, findCephOutage } from '../../../cluster/storage/outages.ts'
 import type { Who } from '../../../core/audit.ts'
 import type { Answer } from '../../../core/command.ts'
 import { type GuestCondition, isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'

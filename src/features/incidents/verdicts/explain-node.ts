@@ -1,4 +1,6 @@
 /** The answer to `why NODE`: what is the matter with its guests, and why it went down. */
+
+import type { StorageOutage } from '../../../cluster/ceph/storage-outages.ts'
 import type { HaSite } from '../../../cluster/guests/ha-state.ts'
 import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
 import {
@@ -10,7 +12,6 @@ import {
 } from '../../../cluster/nodes/logs/describe-verdict.ts'
 import { describeLogZone, describeMissingPrivilege, formatLogLines } from '../../../cluster/nodes/logs/show-log.ts'
 import { hasRebooted } from '../../../cluster/nodes/logs/verdict.ts'
-import type { StorageOutage } from '../../../cluster/storage/outages.ts'
 import type { Answer } from '../../../core/command.ts'
 import type { Reason } from '../../../core/evidence/observed.ts'
 import { type Bilingual, fill } from '../../../core/language.ts'

@@ -5,9 +5,9 @@
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { type Bilingual, fill, type Language } from '../../core/language.ts'
 import type { CallOptions, Resources } from '../../proxmox/port.ts'
-import { listProblems } from '../ceph/problems.ts'
-import { type CephReader, type CephReading, isCephType, readCeph } from '../ceph/read.ts'
-import { judgeRedundancy } from '../ceph/redundancy.ts'
+import { listProblems } from './problems.ts'
+import { type CephReader, type CephReading, isCephType, readCeph } from './read.ts'
+import { judgeRedundancy } from './redundancy.ts'
 
 export interface StorageOutage {
   state: 'failed' | 'warning'
