@@ -182,7 +182,6 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
     shows: async () => {},
     expectChanges: async () => {},
     says: async () => {},
-    noteWrite: async () => {},
     endExpectation: async () => {},
     stopAsked: async () => undefined,
   }
