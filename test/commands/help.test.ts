@@ -26,8 +26,16 @@ describe('help', () => {
   test('a program still reads every row', async () => {
     for (const line of ['help', 'help vm', 'help vm create']) {
       const { table, fields } = await harness.say(`${line} all`)
-      expect(await harness.say(line)).toMatchObject({ table, fields })
+      const card = await harness.say(line)
+      expect(card.table).toEqual(table)
+      expect(card.fields?.filter(({ name }) => name !== 'Other names')).toEqual(fields)
     }
+  })
+
+  test('only a program reads the names in another language', async () => {
+    const card = await harness.say('help vm')
+    expect(card.fields).toMatchObject([{ name: 'Other names', value: 'máquina' }])
+    expect(JSON.stringify(forPeople(card))).not.toContain('máquina')
   })
 
   test('tells a person without a role whom to ask', async () => {

@@ -110,7 +110,7 @@ test('data of format 2 only gets the mark', async () => {
   expect(await contents()).toEqual({ ...before, 'quorum:format': expect.anything() })
 })
 
-const readMark = async () => store.seal.verify('format', '', await redis.get('quorum:format'))
+const readMark = async () => store.seal.verify('format', '', (await redis.get('quorum:format'))!)
 
 // The first is from 3ba1838, and the others are from da049b8a.
 test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(

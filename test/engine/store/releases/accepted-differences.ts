@@ -17,13 +17,14 @@ export const releases = ['d4a7ea5', 'd245b1b', '3ba1838', 'da049b8a']
 const asksFirst = /^state: "(?:ok|queued)" is now "waiting"|^key (?:job|incident) is gone/
 
 export const acceptedDifferences: AcceptedDifference[] = [
+  { until: 'da049b8a', commands: ['doctor'], difference: /^cell Result: "has ([^"]+)" is now "has .*\1/ },
+
   { until: '3ba1838', commands: ['class cut'], difference: /^risk: "changes" is now "endangers"/ },
   { until: '3ba1838', commands: ['cluster info'], difference: /^cell Links: "(.+)" is now "link0: \1"/ },
   { until: '3ba1838', commands: ['incident show'], difference: /^state: "waiting" is now "failed"/ },
   { until: '3ba1838', commands: ['incident ack', 'incident take'], difference: /^state: "ok" is now "info"/ },
   { until: '3ba1838', commands: ['vm show'], difference: /^field CPU: "cores: (\d+)" is now "\1 cores?"/ },
   { until: '3ba1838', commands: ['help'], difference: /^code: "unknown-command-near" is now "none"/ },
-  { until: '3ba1838', commands: ['doctor'], difference: /^cell Result: "has Sys.Audit"/ },
 
   { until: 'd245b1b', commands: ['ha unrule', 'node drain', 'host drain'], difference: asksFirst },
   { until: 'd245b1b', commands: ['vm snapshot'], difference: /^code: .* is now "no-shared-snapshot-storage"/ },
