@@ -64,7 +64,7 @@ export class ClusterObserver {
   readonly #guests: readonly WatchedGuest[]
   readonly #questions: readonly Question[]
   readonly #tasks = new Map<string, ClusterTask>()
-  readonly #running = new Map<string, { node: string; since: number }>()
+  readonly #running = new Map<string, { node: string; since: number; seenAt: number }>()
   readonly #conditions = new Map<string, Observed<GuestCondition>>()
   #bootedAt: number | undefined
   #storage: { active: boolean; at: number } | undefined
@@ -188,7 +188,7 @@ export class ClusterObserver {
 
     // Only a list that is newer than the process is sure to have its start.
     const [guest] = markOpenStarts([{ vmid, node, status }], await this.#askTasks())
-    if (isWorking(guest!)) this.#running.set(sid, { node, since })
+    if (isWorking(guest!)) this.#running.set(sid, { node, since, seenAt: this.clock.now() })
     return judgeGuest(guest!)
   }
 
@@ -198,6 +198,11 @@ export class ClusterObserver {
     const request = proxmox.hostStatus(payload.node, this.#requestOptions())
     return this.#readStartTime(request, seen).then((bootedAt) => {
       this.#bootedAt = bootedAt
+
+      // A reboot can fit between two snapshots, and what was seen before it says nothing of a guest now.
+      for (const [sid, { node, seenAt }] of this.#running) {
+        if (node === payload.node && seenAt < bootedAt) this.#running.delete(sid)
+      }
     })
   }
 
