@@ -136,6 +136,15 @@ test('an unfamiliar HA state stops an update', async () => {
   await expect(requireHealthy(harness.proxmox, ['pve1'], 'en')).rejects.toMatchObject({ code: 'update-ha-guest' })
 })
 
+test('votes that cannot be read stop an update', async () => {
+  harness.sim.cluster.intercept = async ({ path }, carryOut) => {
+    if (path === '/cluster/config/nodes') throw new PveFault(500, 'ipcc_send_rec failed')
+    return carryOut()
+  }
+
+  await expect(requireHealthy(harness.proxmox, ['pve1'], 'en')).rejects.toMatchObject({ code: 'update-votes-unread' })
+})
+
 test('a node whose BMC cannot be read is not taken for dead', async () => {
   const devices = { means: () => ({ restore: 'redfish' }), readPower: async () => 'unknown' }
 

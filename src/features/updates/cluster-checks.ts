@@ -4,10 +4,10 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { findObjections, findQuorumObjections, isUnsettled } from '../../cluster/ha/node-stop.ts'
 import type { Voters } from '../../cluster/ha/quorum.ts'
 import { readVoters } from '../../cluster/ha/voters.ts'
-
 import { Refused } from '../../core/errors.ts'
 import { isFamiliarHaState, silentAfterSeconds } from '../../core/evidence/ha-protection.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { Language } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { ManagerStatus, Proxmox } from '../../proxmox/port.ts'
@@ -44,6 +44,8 @@ export function requireSpareVotes(voters: Voters, nodes: readonly string[]): voi
   if (!voters.quorate) throw new Refused('update-no-quorum')
   const offline = voters.members.find((member) => !isUp(member))
   if (offline) throw new Refused('update-node-offline', { node: offline.name })
+  if (voters.unread) throw new Refused('update-votes-unread', {}, { raw: voters.unread.detail })
+
   const essential = nodes.find((node) => findQuorumObjections(node, voters).length > 0)
   if (essential) throw new Refused('update-loses-quorum', { node: essential })
 }
@@ -76,9 +78,9 @@ export async function waitToPass(
   check: () => Promise<void>,
 ): Promise<void> {
   const passes = (): Promise<true | undefined> =>
-    check().then(
-      () => true,
-      () => undefined,
+    bestEffort(
+      check().then(() => true as const),
+      'a failure is no pass, and the last check throws it',
     )
   if (!(await until(passes, { everyMs: 3000, withinMs }))) await check()
 }

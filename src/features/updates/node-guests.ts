@@ -46,6 +46,13 @@ export async function readRunningFacts(
 ): Promise<MigrationFacts> {
   const active = await readActiveGuests(proxmox, ({ node }) => nodes.includes(node))
   const sids = new Set(active.map(({ sid }) => sid))
+
+  // A plan must not rest on a list that failed, so those guests are asked one by one, and an error ends it.
+  const unread = active.filter(({ status }) => status === 'unknown')
+  await requestEach(unread, async (guest) => {
+    if ((await proxmox.guestState(guest)).status === 'stopped') sids.delete(guest.sid)
+  })
+
   const facts = await readMigrationFacts(proxmox, (guest) => sids.has(sidOf(guest)), signal)
 
   const running = facts.model.guests.filter(({ sid }) => sids.has(sid)).map((guest) => ({ ...guest, running: true }))

@@ -8,6 +8,7 @@ import {
   requireAptFinished,
 } from '../../cluster/nodes/packages/install-packages.ts'
 import { Refused } from '../../core/errors.ts'
+import { isUp } from '../../core/evidence/node-liveness.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { requireSpareVotes } from './cluster-checks.ts'
@@ -88,7 +89,12 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
 
     // The line is withdrawn if a node fails before anybody has pasted it. Later, packages may restart corosync.
     const isUntouched = pending.length > 0 && pending.length === packages.length
-    if (isUntouched) requireSpareVotes(await readVoters(proxmox, {}), [node])
+    if (isUntouched) {
+      const voters = await readVoters(proxmox, {})
+      // The next poll reads them again.
+      if (voters.unread && voters.members.every(isUp)) return false
+      requireSpareVotes(voters, [node])
+    }
 
     if (pending.length > 0) {
       // A refresh by hand or by Proxmox's daily timer looks like that of the line. Time shows that apt has kept the rest back.

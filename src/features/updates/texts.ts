@@ -61,6 +61,10 @@ export const updateTexts = {
         says: 'Node {node} is offline. An update needs all nodes online.',
         hint: 'node status {node}',
       },
+      'update-votes-unread': {
+        says: 'The votes could not be read, so it is unknown whether the cluster can do without a node.',
+        hint: 'quorum',
+      },
       'update-loses-quorum': {
         says: 'The cluster would lose quorum without {node}. It needs another node or a QDevice first.',
         hint: 'quorum',
@@ -163,6 +167,10 @@ export const updateTexts = {
       'update-node-offline': {
         says: 'El nodo {node} está fuera de línea. Para actualizar, todos los nodos deben estar en línea.',
         hint: 'node status {node}',
+      },
+      'update-votes-unread': {
+        says: 'No se pudieron leer los votos, así que no se sabe si el clúster puede prescindir de un nodo.',
+        hint: 'quorum',
       },
       'update-loses-quorum': {
         says: 'El clúster perdería el quórum sin {node}. Primero necesita otro nodo o un QDevice.',
