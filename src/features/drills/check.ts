@@ -176,6 +176,9 @@ function listHaDoubts({ manager, lrms, guests }: HaVerdict): string[] {
 /** A drill in which HA moves no guest proves nothing, unless that is what it is meant to show. */
 function checkFailover({ kind, site: cluster, impact, expectsNothing }: NodeFaultFacts): Check[] {
   const checks: Check[] = []
+  const areOptionsUnread = cluster.scheduler === 'unknown'
+  if (areOptionsUnread) checks.push(warned('options'))
+
   if (kind === 'migrate') {
     checks.push(cluster.policy === 'migrate' ? passed('policy') : failed('policy', cluster.policy))
   }
@@ -208,7 +211,10 @@ function checkGuests({ kind, site: cluster, impact, accepted }: NodeFaultFacts):
   const boundToHardware = predictions.filter(isBlockedByHardware)
   checks.push(failIfAny('drives', nameGuests(boundToHardware)))
 
-  const unreadable = predictions.filter(({ code }) => code === 'start-unknown')
+  const withoutConfig = new Set(
+    cluster.guests.filter((guest) => guest.node === node && isConfigUnread(guest)).map(({ sid }) => sid),
+  )
+  const unreadable = predictions.filter(({ code, sid }) => code === 'start-unknown' || withoutConfig.has(sid))
   if (unreadable.length > 0) checks.push(failIfAny('read', nameGuests(unreadable)))
 
   const replicated = predictions.filter(({ replica }) => replica)
@@ -220,13 +226,14 @@ function checkGuests({ kind, site: cluster, impact, accepted }: NodeFaultFacts):
   return checks
 }
 
-/** The guests that are off and have `onboot`, or a configuration that was not read. A boot leaves those of HA to HA. */
+const isConfigUnread = ({ drives, startBlockers }: ClusterModel['guests'][number]): boolean =>
+  drives === undefined && startBlockers.some(({ code }) => code === 'ha-start-unknown')
+
+/** The guests that are off and have `onboot`. A boot leaves those of HA to HA. */
 export function listStartedAtBoot({ guests, managed }: ClusterModel, node: string): ClusterModel['guests'] {
   const managedSids = new Set(managed.filter(({ wanted }) => wanted !== 'ignored').map(({ sid }) => sid))
   const off = guests.filter((guest) => guest.node === node && !guest.running && !managedSids.has(guest.sid))
-  return off.filter(
-    ({ onBoot, startBlockers }) => onBoot || startBlockers.some(({ code }) => code === 'ha-start-unknown'),
-  )
+  return off.filter(({ onBoot }) => onBoot)
 }
 
 /** Quorum itself must survive the fault, and must see the cluster meanwhile. */

@@ -245,3 +245,11 @@ test('a report in both languages, as Markdown, and as what a picture of it shows
     ['Win|11 (vm:100)', ['up', 'down', 'up']],
   ])
 })
+
+test('a plan says which configuration cannot be read, and does not guess at onboot', () => {
+  const unread = guest('vm:7', { running: false, startBlockers: [{ code: 'ha-start-unknown', values: {} }] })
+  const blind = facts({ site: site({ scheduler: 'unknown', guests: [guest('vm:100'), unread] }) })
+
+  expect(codesOf(blind)).toEqual(['read'])
+  expect(codesOf(blind, 'warn')).toEqual(['margin', 'options'])
+})
