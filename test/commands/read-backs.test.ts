@@ -1,5 +1,4 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { refuseIfPowered } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { requireHealthy } from '../../src/features/updates/cluster-checks.ts'
 import { waitUntilRunning } from '../../src/features/updates/node-guests.ts'
 import { PveFault } from '../../src/simulator/fault.ts'
@@ -145,8 +144,16 @@ test('votes that cannot be read stop an update', async () => {
   await expect(requireHealthy(harness.proxmox, ['pve1'], 'en')).rejects.toMatchObject({ code: 'update-votes-unread' })
 })
 
-test('a node whose BMC cannot be read is not taken for dead', async () => {
-  const devices = { means: () => ({ restore: 'redfish' }), readPower: async () => 'unknown' }
+test('the line that lowers the votes comes with a warning if a BMC cannot be read', async () => {
+  const drills = { means: () => ({ restore: 'redfish' }), readPower: async () => 'unknown' }
+  const thread: object[] = []
+  const says = async (_: string, message: object) => void thread.push(message)
+  const payload = { node: 'pve1', voteCount: 1, offline: ['pve4'] }
 
-  await expect(refuseIfPowered(devices as never, ['pve1'])).rejects.toMatchObject({ code: 'node-power-unknown' })
+  await runJob(harness, { id: 'j-1', worker: 'cluster-expect', payload, node: 'pve1', since: 0 }, undefined, {
+    drills: drills as never,
+    says,
+  })
+
+  expect(thread[0]).toMatchObject({ text: expect.stringContaining('The BMC of pve4 could not be read') })
 })

@@ -59,7 +59,6 @@ const deadNodeCases: GuardCase[] = [
   { code: 'node-still-answers', line: 'cluster expect', given: inTurn((site) => site.powerOff(2), isolatePve3) },
   { code: 'node-still-powered', line: rescue, given: losePve3, meanwhile: reportPower('on') },
   { code: 'node-still-powered', line: 'cluster expect', given: loseQuorum, meanwhile: reportPower('on') },
-  { code: 'node-power-unknown', line: rescue, given: losePve3, meanwhile: reportPower('unknown') },
   { code: 'node-returned', line: rescue, given: losePve3, meanwhile: bootPve3 },
   { code: 'votes-changed', line: 'cluster expect', given: loseQuorum, meanwhile: bootPve3 },
   {

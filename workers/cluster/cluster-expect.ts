@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { pasteTimes, refuseIfPowered } from '../../src/cluster/nodes/membership/dead-nodes.ts'
+import { pasteTimes, refuseIfPowered, warnOfUnreadBmcs } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { askToPaste } from '../../src/cluster/nodes/paste.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isUp, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
@@ -52,7 +52,7 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, drills, step, until, say } = context
     const { node, voteCount, offline } = payload
-    await step('check', () => refuseIfPowered(drills, offline))
+    const unreadNodes = await step('check', () => refuseIfPowered(drills, offline))
 
     const findQuorum = async (): Promise<ClusterStatus | undefined> => {
       const status = await proxmox.clusterStatus({ avoid: offline })
@@ -62,8 +62,12 @@ export default defineWorker({
     }
 
     return step('wait', async () => {
-      const status = await askToPaste(context, node, [`pvecm expected ${voteCount}`], () =>
-        until(findQuorum, pasteTimes),
+      const status = await askToPaste(
+        context,
+        node,
+        [`pvecm expected ${voteCount}`],
+        () => until(findQuorum, pasteTimes),
+        warnOfUnreadBmcs(unreadNodes, context.job.language),
       )
       if (!status) throw new Refused('still-no-quorum')
 

@@ -1,4 +1,5 @@
 import { Refused } from '../../../core/errors.ts'
+import { type Bilingual, fill, type Language } from '../../../core/language.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
 import { type HaSite, sidOf } from '../../guests/ha-state.ts'
 import type { PowerReader } from '../power-device.ts'
@@ -36,17 +37,31 @@ export async function refuseIfAnswering(
   if (node !== undefined) throw new Refused('node-still-answers', { node })
 }
 
-/** @throws Refused `node-still-powered` if the BMC of one of the nodes reports any state but off, `node-power-unknown` if it cannot be read */
-export async function refuseIfPowered(devices: PowerReader, nodes: readonly string[]): Promise<void> {
+const unreadBmcTexts: Bilingual<string> = {
+  en: 'The BMC of {node} could not be read, so it is unknown whether the node is off. Make sure of that first.',
+  es: 'No se pudo leer el BMC de {node}, así que no se sabe si el nodo está apagado. Asegúrate de eso primero.',
+}
+
+/** @param nodes the result of `refuseIfPowered`, which a job of an earlier release has not stored */
+export const warnOfUnreadBmcs = (nodes: readonly string[] | undefined, language: Language): string[] =>
+  (nodes ?? []).map((node) => fill(unreadBmcTexts[language], { node }))
+
+/**
+ * @returns the nodes whose BMC could not be read. They are not refused, because a BMC loses its power with its node.
+ * @throws Refused `node-still-powered` if the BMC of one of the nodes reports any state but off
+ */
+export async function refuseIfPowered(devices: PowerReader, nodes: readonly string[]): Promise<string[]> {
   for (const means of nodes.map((node) => devices.means(node))) {
     if (means.ambiguity?.restore === 'redfish') refuseAmbiguousDevice(means)
   }
 
+  const unreadNodes: string[] = []
   for (const node of nodes.filter((name) => devices.means(name).restore === 'redfish')) {
     const state = await devices.readPower(node)
-    if (state === 'unknown') throw new Refused('node-power-unknown', { node })
-    if (state !== 'off') throw new Refused('node-still-powered', { node })
+    if (state === 'unknown') unreadNodes.push(node)
+    else if (state !== 'off') throw new Refused('node-still-powered', { node })
   }
+  return unreadNodes
 }
 
 /** The guests and templates of a failed node that HA does not manage, or is told to ignore. */

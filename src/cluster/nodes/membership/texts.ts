@@ -274,10 +274,6 @@ export const clusterErrorsEn = {
     says: '{node} is not dead: it answers Quorum, and may still run its guests. Repair the network between the nodes, or power it off.',
     hint: 'corosync-cfgtool -s   # on {node}: shows its links',
   },
-  'node-power-unknown': {
-    says: 'The BMC of {node} could not be read, so its guests may still run. If the BMC is dead too, unplug the node, remove it from `power` in quorum.yaml and restart Quorum.',
-    hint: 'node recover {node}',
-  },
   'node-still-powered': {
     says: 'The BMC of {node} does not report it as off, so its guests may still run. Power it off first.',
     hint: 'node recover {node}',
@@ -505,10 +501,6 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   'node-still-answers': {
     says: '{node} no está caído: le responde a Quorum y sus guests pueden seguir en ejecución. Repara la red entre los nodos, o apágalo.',
     hint: 'corosync-cfgtool -s   # en {node}: muestra sus enlaces',
-  },
-  'node-power-unknown': {
-    says: 'No se pudo leer el BMC de {node}, así que sus guests pueden seguir en ejecución. Si el BMC también está caído, desenchufa el nodo, quítalo de `power` en quorum.yaml y reinicia Quorum.',
-    hint: 'node recover {node}',
   },
   'node-still-powered': {
     says: 'El BMC de {node} no indica que esté apagado, así que sus guests pueden seguir en ejecución. Apágalo primero.',
