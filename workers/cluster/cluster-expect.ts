@@ -62,12 +62,11 @@ export default defineWorker({
     }
 
     return step('wait', async () => {
-      const status = await askToPaste(
-        context,
-        node,
-        [`pvecm expected ${voteCount}`],
-        () => until(findQuorum, pasteTimes),
-        warnOfUnreadBmcs(unreadNodes, context.job.language),
+      const text = warnOfUnreadBmcs(unreadNodes, context.job.language).join('\n')
+      if (text !== '') await context.says('power', { title: 'BMC', state: 'warning', text })
+
+      const status = await askToPaste(context, node, [`pvecm expected ${voteCount}`], () =>
+        until(findQuorum, pasteTimes),
       )
       if (!status) throw new Refused('still-no-quorum')
 
