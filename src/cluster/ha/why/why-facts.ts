@@ -213,5 +213,3 @@ function findUnreachableDisks({ storages }: HaSite, nodeName: string, disks: rea
 export function findHaEntry({ entries, sid }: WhyFacts): HaStatusEntry | undefined {
   return entries.find((entry) => entry.type === 'service' && entry.sid === sid)
 }
-
-export { silentAfterSeconds } from '../../../core/evidence/ha-protection.ts'
