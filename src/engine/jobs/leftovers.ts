@@ -6,7 +6,8 @@
  *     Steps done: Prepare the change (vmbr1)           (from the journal)
  *     Perhaps done, result unknown: Apply it (pve2)
  */
-import { observe, quote } from '../../core/evidence/observed.ts'
+import { Unavailable } from '../../core/errors.ts'
+import { observe, quote, reasonTexts } from '../../core/evidence/observed.ts'
 import { fill } from '../../core/language.ts'
 import { jobIdOf } from '../../core/orders/order.ts'
 import type { Words } from '../../core/ports.ts'
@@ -46,7 +47,9 @@ export async function describeLeftovers(run: EndedRun): Promise<string> {
 }
 
 export function describeUnknownLeftovers(cause: unknown, { record, ports }: RunOptions): string {
-  const reason = quote(cause instanceof Error ? cause.message : String(cause))
+  const message = cause instanceof Error ? cause.message : String(cause)
+  // The message of an outage lists each address that was tried.
+  const reason = cause instanceof Unavailable ? reasonTexts[record.language]['no-answer'] : quote(message)
   return fill(ports.words[record.language].say.leftUnknown, { reason })
 }
 
