@@ -69,6 +69,15 @@ export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
   return sim
 }
 
+/** Puts a running simulator back to what was saved of it. Its addresses stay, and its clock does not go back. */
+export async function rewindCluster(sim: RunningSim, bytes: Buffer): Promise<void> {
+  const { data } = deserialize(bytes) as SavedCluster
+  await sim.reset({ name: data.scenario, hosts: data.nodes, fill: (cluster) => void Object.assign(cluster, data) })
+
+  for (const node of data.nodes) resumeBoot(sim.cluster, node)
+  await sim.cluster.clock.advance(haStartSeconds)
+}
+
 function resumeBoot(cluster: SimCluster, node: SimNode): void {
   const waitingTask = node.tasks.find((task) => isBootTask(task) && isTaskRunning(task))
   if (!waitingTask) return

@@ -68,7 +68,7 @@ export interface RunningSim {
   /** Connects a client of this process to one of `endpoints` without a socket. Undefined while no node listens there. */
   connect(endpoint: string): Duplex | undefined
   /** Restarts with a scenario. Addresses, secrets and authorities stay the same, running tasks end. */
-  reset(scenario: Scenario): Promise<void>
+  reset(scenario: Scenario | ScenarioSetup): Promise<void>
   close(): Promise<void>
 }
 
@@ -86,7 +86,8 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
   }
 
   const { scenario = 'cluster', ips } = options
-  const setup = typeof scenario === 'object' ? scenario : setupOf(scenario, ips)
+  const toSetup = (given: Scenario | ScenarioSetup) => (typeof given === 'object' ? given : setupOf(given, ips))
+  const setup = toSetup(scenario)
 
   const nowMs = Date.now()
   // The ids are drawn in any case, so that a seed gives the same cluster with and without `authorities`.
@@ -128,7 +129,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
     cluster,
     listeners: new GuestListeners(cluster),
     connect: (endpoint) => servers[running.endpoints.indexOf(endpoint)]?.connect(),
-    reset: (nextScenario) => reset(cluster, servers, setupOf(nextScenario, ips), issueIdentities, secrets),
+    reset: (nextScenario) => reset(cluster, servers, toSetup(nextScenario), issueIdentities, secrets),
     async close() {
       await Promise.all([...servers.map((server) => server.close()), control.close()])
       for (const node of cluster.nodes) killTasks(cluster, node)

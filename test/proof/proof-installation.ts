@@ -3,6 +3,7 @@ import { answerRootChecks } from '../../src/cluster/nodes/root-access.ts'
 import { answerVolumeLists } from '../../src/cluster/storage/volume-lists.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
+import { pause } from '../../src/core/pause.ts'
 import { Runs } from '../../src/engine/jobs/runs.ts'
 import { takeover } from '../../src/engine/store/queues.ts'
 import { connect, type Redis } from '../../src/engine/store/redis.ts'
@@ -46,11 +47,16 @@ export class ProofInstallation {
   intercept: (call: InterceptedCall, carryOut: () => Promise<Reply>) => Promise<Reply> = (_, carryOut) => carryOut()
   /** What a person does with each shell line that a waiting job shows. It is called again for as long as the line is shown. */
   paste: (line: string) => void = () => {}
+  readonly pastedLines = new Set<string>()
   /** How long the next second of the cluster lasts at least. A job's pauses are real, so a fast clock stretches them. */
   findSecondMs: () => number | 'usual' = () => 'usual'
   bot!: Chat & { close(): Promise<void> }
   /** Variables for the next worker process, such as the `QUORUM_DATA` of another host. */
   workerEnv: Record<string, string> = {}
+  /** How much more often the next worker process reads what its jobs wait for. */
+  tempo = 1
+  /** How far the worker's clock is ahead of the cluster's. Adding to it brings the time limits of jobs closer. */
+  workerAheadMs = 0
   #settings: object = {}
   /** Orders are planned before the first worker starts, and some plans ask a worker for the contents of storages. */
   readonly #volumeLists: { close(): Promise<void> }
@@ -126,16 +132,22 @@ export class ProofInstallation {
   async startWorker(): Promise<void> {
     const { clock } = this.installation.sim.cluster
     const parts = await this.readWorkerParts()
-    const aheadMs = Date.now() - clock.now() * 1000
+    const { tempo } = this
+    this.resetWorkerClock()
     this.#worker = await startWorkerProcess({
       ...parts,
+      tempo,
       clock: {
-        now: () => clock.now() * 1000 + aheadMs,
-        wait: (ms, signal) => clock.sleep(ms / 1000, signal).catch(() => {}),
+        now: () => clock.now() * 1000 + this.workerAheadMs,
+        wait: (ms, signal) => (tempo > 1 ? pause(ms / tempo, signal) : clock.sleep(ms / 1000, signal).catch(() => {})),
       },
       storing: (what, write) => this.around(withoutRandom(what), write),
       onFault: (error) => this.faults.push(error),
     })
+  }
+
+  resetWorkerClock(): void {
+    this.workerAheadMs = Date.now() - this.installation.sim.cluster.clock.now() * 1000
   }
 
   async stopWorker(): Promise<void> {
@@ -256,11 +268,17 @@ export class ProofInstallation {
 
   card = async (id: string): Promise<Listed> => (await this.messages()).find((message) => message.id === id)!
 
+  /** Pastes the lines and enters the passwords that jobs wait for. Returns the messages of the channel. */
+  async doAsAsked(): Promise<Listed[]> {
+    const messages = await this.messages()
+    for (const { message } of messages) if (message.state === 'waiting') message.log?.forEach(this.paste)
+    for (const { message } of messages) await this.#enterPassword(message)
+    return messages
+  }
+
   endOf(id: string): Promise<Listed> {
     const look = async () => {
-      const messages = await this.messages()
-      for (const { message } of messages) if (message.state === 'waiting') message.log?.forEach(this.paste)
-      for (const { message } of messages) await this.#enterPassword(message)
+      const messages = await this.doAsAsked()
       const card = messages.find((message) => message.id === id)!
       // A job that finds another plan than people have confirmed asks them again.
       return !(await this.#decide(card)) && isFinal(card.message) && card

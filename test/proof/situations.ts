@@ -113,10 +113,9 @@ async function loseNodes(proof: ProofInstallation, names: readonly string[]): Pr
   const { cluster } = proof.installation.sim
   for (const node of cluster.nodes) if (names.includes(node.name)) cutPower(cluster, node)
   await proof.settle()
-  const survivor = cluster.nodes.find(({ name }) => !names.includes(name))!
-  const pastedLines = new Set<string>()
   proof.paste = (line) => {
-    if (!pastedLines.has(line)) pasteLine(cluster, survivor, line)
-    pastedLines.add(line)
+    const survivor = cluster.nodes.find(({ name }) => !names.includes(name))!
+    if (!proof.pastedLines.has(line)) pasteLine(cluster, survivor, line)
+    proof.pastedLines.add(line)
   }
 }
