@@ -62,11 +62,12 @@ export default defineWorker({
     }
 
     return step('wait', async () => {
-      const text = warnOfUnreadBmcs(unreadNodes, context.job.language).join('\n')
-      if (text !== '') await context.says('power', { title: 'BMC', state: 'warning', text })
-
-      const status = await askToPaste(context, node, [`pvecm expected ${voteCount}`], () =>
-        until(findQuorum, pasteTimes),
+      const status = await askToPaste(
+        context,
+        node,
+        [`pvecm expected ${voteCount}`],
+        () => until(findQuorum, pasteTimes),
+        warnOfUnreadBmcs(unreadNodes, context.job.language),
       )
       if (!status) throw new Refused('still-no-quorum')
 

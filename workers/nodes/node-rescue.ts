@@ -3,7 +3,12 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { findStartBlockers } from '../../src/cluster/ha/prediction/start-blockers.ts'
 import { readStartFacts } from '../../src/cluster/ha/prediction/start-facts.ts'
-import { moveConfigLine, pasteTimes, refuseIfPowered } from '../../src/cluster/nodes/membership/dead-nodes.ts'
+import {
+  moveConfigLine,
+  pasteTimes,
+  refuseIfPowered,
+  warnOfUnreadBmcs,
+} from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { askToPaste } from '../../src/cluster/nodes/paste.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { listRemainingNodes } from '../../src/core/evidence/node-liveness.ts'
@@ -88,9 +93,9 @@ export default defineWorker({
       const { services } = await proxmox.managerStatus({ avoid: [node] })
       return guests.every((guest) => !(sidOf(guest) in services)) || undefined
     }
-    await step('check', async () => {
+    const unreadNodes = await step('check', async () => {
       await until(hasHaReleasedGuests, { everyMs: 1000, withinMs: haRoundsWithinMs })
-      await refuseIfPowered(drills, [node])
+      return refuseIfPowered(drills, [node])
     })
 
     let moved: typeof guests = []
@@ -103,7 +108,13 @@ export default defineWorker({
     }
     const arrived = await step('wait', async () => {
       const lines = guests.map((guest) => moveConfigLine(guest, node, target))
-      await askToPaste(context, target, lines, () => until(haveAllMoved, pasteTimes))
+      await askToPaste(
+        context,
+        target,
+        lines,
+        () => until(haveAllMoved, pasteTimes),
+        warnOfUnreadBmcs(unreadNodes, context.job.language),
+      )
       return moved
     })
     if (arrived.length === 0) throw new Refused('not-rescued', { node, target })

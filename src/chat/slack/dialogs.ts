@@ -87,7 +87,11 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
 
     const values = submittedValues(view.state.values)
     // Without an answer in time the values are stored, and checked again there.
-    const faults = await withTimeLimit(checkTimeoutMs, forms.check(metadata.card, values)).catch(() => ({}))
+    const faults = await bestEffort(
+      withTimeLimit(checkTimeoutMs, forms.check(metadata.card, values)),
+      'the bot checks the values again',
+      {},
+    )
     const errors = Object.entries<string>(faults)
       .filter(([name]) => name in values)
       .map(([name, text]) => [name, cut(text, longestFieldError)])

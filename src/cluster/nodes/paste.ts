@@ -10,9 +10,15 @@ export async function askToPaste<T>(
   node: string,
   lines: string[],
   wait: () => Promise<T>,
+  warnings: readonly string[] = [],
 ): Promise<T> {
   const { title, text, ended } = words.hosts.paste
-  await says('paste', { title: fill(title, { node }), state: 'waiting', text, log: lines })
+  await says('paste', {
+    title: fill(title, { node }),
+    state: 'waiting',
+    text: [...warnings, text].join('\n'),
+    log: lines,
+  })
   try {
     return await wait()
   } finally {

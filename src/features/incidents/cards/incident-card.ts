@@ -162,9 +162,9 @@ function countGuests(guests: readonly Affected[], { words }: Reader): string {
   return fill(plural(types.has('ct') ? ct : vm, count), { count })
 }
 
-export function incidentCardState({ state, severity, isNotice, staleSince, problems }: Incident): State {
+export function incidentCardState({ state, severity, isNotice, staleSince, problems, hiddenGuests }: Incident): State {
   if (isNotice) return 'info'
-  if (state === 'resolved') return 'ok'
+  if (state === 'resolved') return hiddenGuests ? 'warning' : 'ok'
   if (staleSince !== undefined) return 'stale'
 
   // An acknowledgement repairs nothing, so it does not count here. With degraded data everything still runs.
