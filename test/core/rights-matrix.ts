@@ -77,6 +77,8 @@ export function startDispatch() {
     }),
     counters: new MemoryCounters(),
     student: undefined as never,
+    entriesOf: undefined,
+    refuseAmbiguousHost: () => {},
     installs: { url: undefined, list: () => [], open: async () => {}, close: async () => {} } as never,
     catalogue,
     team: memoryTeam({ people, roles: grants, oncall: new MemoryOncall().plan }),

@@ -1,6 +1,7 @@
 import type { Scenario } from './scenario.ts'
 import { chatOutage } from './scenarios/chat-outage.ts'
 import { doubtfulReads } from './scenarios/doubtful-reads.ts'
+import { failedJobs } from './scenarios/failed-jobs.ts'
 import { forger } from './scenarios/forger.ts'
 import { hostileInput } from './scenarios/hostile-input.ts'
 import { hosts } from './scenarios/hosts.ts'
@@ -22,6 +23,7 @@ export const scenarios: readonly Scenario[] = [
   upgrade,
   proxmoxFaults,
   doubtfulReads,
+  failedJobs,
   outages,
   chatOutage,
   forger,

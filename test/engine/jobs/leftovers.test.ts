@@ -126,7 +126,10 @@ describe.concurrent('the card of a failed job', () => {
     const { id, jobService, ended, readCard } = await runJob(toy)
 
     await ended((await jobService.retry(id, 'web:ana'))!.id)
-    expect(await readCard()).toMatchObject({ job: 'j-1-r1', fields: [{ name: 'Decision' }, { value: 'Steps done: Set it (x)' }] })
+    expect(await readCard()).toMatchObject({
+      job: 'j-1-r1',
+      fields: [{ name: 'Decision' }, { value: 'Steps done: Set it (x)' }],
+    })
   })
 })
 

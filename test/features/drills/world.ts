@@ -1,5 +1,6 @@
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { hostname } from 'node:os'
 import { expect } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { type Chat, type Listed, type ownAddresses, TestInstallation, until } from '../../fixtures/test-installation.ts'
@@ -52,8 +53,8 @@ export class DrillWorld {
     const more = {
       clusters: [{ name: 'main', endpoints, tokens, tls, poll: '250ms' }],
       power: { pve1: { webhook: `${device}/pve1` }, pve2: { mac: wakeonlan } },
-      // A probe that never answers. This spelling of the loopback passes the configuration, and nothing leaves the machine.
-      probes: { 'vm:106': { tcp: '127.1:9' } },
+      // A probe that never answers. It names this machine, so that no other host is contacted.
+      probes: { 'vm:106': { tcp: `${hostname()}:9` } },
       channels: [{ cluster: 'main', post: ['web:ops'] }],
       ...options,
     }
