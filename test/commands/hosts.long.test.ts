@@ -223,7 +223,7 @@ test('node shutdown shows its effect on quorum, and node wake powers the node on
   expect(warningsOf(card)).toContain('One more failure then loses quorum.')
   expect(warningsOf(card).join()).toContain('no Wake-on-LAN address')
   const down = await done(harness, 'node shutdown pve3', 'admin')
-  expect(down.outcome?.values).toMatchObject({ node: 'pve3', now: expect.stringMatching(/^off .*pve[12]/) })
+  expect(down.outcome?.values).toMatchObject({ node: 'pve3', now: 'left' })
   expect(host('pve3').power).toBe('off')
   const shutdown = harness.enqueued.at(-1)!
 

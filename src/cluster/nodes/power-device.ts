@@ -58,6 +58,11 @@ export class PowerDeviceError extends Error {
     this.reason = reason
     this.detail = detail
   }
+
+  /** A device can switch, and then fail or lose its answer. */
+  get mayHaveTakenEffect(): boolean {
+    return this.reason === 'unreachable' || this.reason === 'answered'
+  }
 }
 
 export function errorOfStatus(status: number): PowerDeviceError {
@@ -76,6 +81,6 @@ export async function switchOnByDevice(
   node: string,
 ): Promise<void> {
   await drills.power(node, 'on').catch((error: unknown) => {
-    throw new Refused('power-device', { node, why: describeDeviceError(error, words) })
+    throw new Refused('power-device', { node, why: describeDeviceError(error, words) }, { cause: error })
   })
 }

@@ -1,6 +1,6 @@
 // An effect is one request by which a job changes Proxmox. Its intent is the stored note that it is about to be sent.
 import type { AuditEntry } from '../../core/audit.ts'
-import { LostJob, Unavailable } from '../../core/errors.ts'
+import { LostJob, Refused, Unavailable } from '../../core/errors.ts'
 import { bestEffort } from '../../core/evidence/observed.ts'
 import type { ChangeEffect, TaskEffect } from '../../core/worker.ts'
 import { PveError } from '../../proxmox/errors.ts'
@@ -101,7 +101,8 @@ export class Effects {
         onRequest: () => requestCount++,
       })
     } catch (error) {
-      intent.mayBePartlyDone ||= hasUnrefusedRequest(requestCount, error) || (await mayShowDespite(error, effect))
+      intent.mayBePartlyDone ||=
+        hasUnrefusedRequest(requestCount, error) || mayHaveReachedDevice(error) || (await mayShowDespite(error, effect))
       await this.#throwUnlessAnswerWasLost(field, intent, error)
 
       const hasShown = await this.#waitForChange(effect)
@@ -285,6 +286,12 @@ interface Sending<T> {
 function hasUnrefusedRequest(requestCount: number, error: unknown): boolean {
   const refusedCount = error instanceof PveError ? 1 : 0
   return requestCount > refusedCount
+}
+
+/** Requests to a power device are not counted, so its error tells, also as the cause of a refusal. */
+function mayHaveReachedDevice(error: unknown): boolean {
+  const original = error instanceof Refused ? error.cause : error
+  return original instanceof Error && 'mayHaveTakenEffect' in original && original.mayHaveTakenEffect === true
 }
 
 /** Proxmox answers 500 wherever its code dies, which can be after it has saved the change. */

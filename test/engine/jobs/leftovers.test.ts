@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
+import { PowerDeviceError, switchOnByDevice } from '../../../src/cluster/nodes/power-device.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { known, unobserved } from '../../../src/core/evidence/observed.ts'
 import { type ChangeEffect, defineWorker, type Worker, type WorkerWords } from '../../../src/core/worker.ts'
@@ -66,6 +67,16 @@ async function readLeft(write: (context: Context) => Promise<unknown>, leftovers
 }
 
 describe.concurrent('the card of a failed job', () => {
+  test.each([
+    ['unreachable', 'Failed, perhaps done in part: Set it (x)'],
+    ['login', 'nothing'],
+  ] as const)('tells of a power device whose error is %s', async (reason, left) => {
+    const drills = { power: () => Promise.reject(new PowerDeviceError(reason)) }
+    const switchOn = ({ change, words }: Context) =>
+      change('set', { ...buildChange(), send: () => switchOnByDevice({ drills, words }, 'pve1') })
+    expect(await readLeft(switchOn)).toBe(left)
+  })
+
   test.each([
     ['was made', {}, 'Steps done: Set it (x)'],
     ['Proxmox refused', { takesEffect: false, error: answerWith(500) }, 'nothing'],

@@ -3,6 +3,7 @@ import { fillFileSystem } from '../../../src/simulator/model/file-systems.ts'
 import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import type { DiskPool } from '../../../src/simulator/model/storages.ts'
 import type { SimCluster } from '../../../src/simulator/model.ts'
+import { Reply } from '../../../src/simulator/router.ts'
 import {
   addBackup,
   addBareVm,
@@ -323,6 +324,18 @@ export const faults: Fault[] = [
     fix: 'vm cdrom 113 eject drive:ide2',
     plant: (sim) => addSoundVm(sim, 113, { state: 'ha', keys: { ide2: 'local:iso/alpine-virt-3.22.iso,media=cdrom' } }),
   },
+  { kind: 'ha-no-manager', says: /no working manager/, plant: (sim) => reportHa(sim, { master: deadService }) },
+  { kind: 'ha-dead-lrm', says: /starts nothing on pve1/, plant: (sim) => reportHa(sim, { lrm: deadService }) },
+  {
+    kind: 'ha-disarmed',
+    says: /is disarmed/,
+    plant: (sim) => reportHa(sim, { fencing: { 'armed-state': 'disarmed' } }),
+  },
+  {
+    kind: 'ha-error',
+    says: /1 guest in the state "error"/,
+    plant: (sim) => reportHa(sim, { service: { state: 'error' } }),
+  },
   {
     kind: 'ha-pinned',
     says: /only on pve1/,
@@ -333,3 +346,20 @@ export const faults: Fault[] = [
     },
   },
 ]
+
+const deadService = { status: 'pve1 (old timestamp - dead?, Sun Nov 22 21:18:12 2026)' }
+
+/** Answers with the status of a working HA with one guest, except for these changes to its entries. */
+function reportHa(sim: SimCluster, changes: Record<string, Record<string, string>>): void {
+  const active = { status: 'pve1 (active, Sun Nov 22 21:18:12 2026)' }
+  const working = { master: active, lrm: active, fencing: {}, service: { sid: 'vm:100', state: 'started' } }
+  const entries = Object.entries(working).map(([type, entry]) => ({
+    id: type,
+    type,
+    node: 'pve1',
+    ...entry,
+    ...changes[type],
+  }))
+  sim.intercept = async ({ path }, carryOut) =>
+    path === '/cluster/ha/status/current' ? new Reply(entries) : carryOut()
+}
