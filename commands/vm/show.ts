@@ -15,6 +15,7 @@ import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { isTroubled } from '../../src/cluster/guests/troubles.ts'
+import { findUnreachableDisks } from '../../src/cluster/ha/why/why-facts.ts'
 import { arg, formatSize, MiB } from '../../src/core/args.ts'
 import { asDetail, cellToField } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
@@ -182,9 +183,10 @@ export default defineCommand({
   },
 })
 
-const withOwnStatus = ({ guest, state }: Pick<GuestFacts, 'guest' | 'state'>): Guest => ({
+const withOwnStatus = ({ guest, state, config, storages }: GuestFacts): Guest & { isStorageUnavailable: boolean } => ({
   ...guest,
   status: state.status,
+  isStorageUnavailable: findUnreachableDisks({ storages }, guest.node, parseConfig(config).disks).length > 0,
 })
 
 type Say = (key: string, values?: Values) => string
@@ -226,11 +228,12 @@ function withoutPending(config: GuestConfig, pending: readonly PendingChange[] =
   return current
 }
 
-function listActions({ guest, config, state }: GuestFacts): Parameters<typeof guestButton>[0][] {
+function listActions(facts: GuestFacts): Parameters<typeof guestButton>[0][] {
+  const { guest, config, state } = facts
   if (config.lock !== undefined) return config.lock === 'suspended' ? ['vm start'] : []
   if (guest.template) return ['vm clone']
 
-  const condition = judgeGuest(withOwnStatus({ guest, state }))
+  const condition = judgeGuest(withOwnStatus(facts))
   if (condition === 'stopped') return ['vm start', 'vm snapshot', 'backup run']
   if (condition === 'works') return ['vm shutdown', 'vm reboot', 'vm snapshot', 'backup run']
 
@@ -244,12 +247,11 @@ function listActions({ guest, config, state }: GuestFacts): Parameters<typeof gu
  */
 const consoleUrl = (webUrl: string, { kind, vmid }: GuestRef): string => `${webUrl}/#v1:0:=${kind}%2F${vmid}`
 
-function buildTitle({ say, services, asker }: Context, { guest, state }: GuestFacts): string {
+function buildTitle({ say, services, asker }: Context, facts: GuestFacts): string {
+  const { guest, state } = facts
   const isStopped = state.status === 'stopped' && !guest.template
   const stoppedText = say(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
-  const stateText = isStopped
-    ? stoppedText
-    : guestStateCell(withOwnStatus({ guest, state }), services.words[asker.language]).text
+  const stateText = isStopped ? stoppedText : guestStateCell(withOwnStatus(facts), services.words[asker.language]).text
 
   const values = { guest: guestTitle(guest), node: guest.node, state: stateText }
   return say(state.status === 'unknown' ? 'titleUnknown' : 'title', values)
@@ -263,7 +265,7 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
   const { snapshots, pending } = details
   const isRunning = isWorking(withOwnStatus(facts))
 
-  const status = guestStateCell(withOwnStatus({ guest, state }), words)
+  const status = guestStateCell(withOwnStatus(facts), words)
   const statusText = isRunning ? `${status.text}, ${formatDuration(state.uptime)}` : status.text
   const snapshotNames = snapshots ? listNames(snapshots.toReversed(), words) || none : unknown
   const pendingLines = pending?.map(({ key, next }) => `${key}: ${next ?? none}`)

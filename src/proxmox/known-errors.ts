@@ -53,7 +53,8 @@ export const knownErrors: readonly [message: RegExp, code: string, example: stri
   [/guest agent is not running/, 'agent-not-running', 'QEMU guest agent is not running'],
   [/(?:(?:VM|CT) (?<vmid>\d+) )?not running/i, 'not-running', 'CT 100 not running'],
   [
-    /VM quit\/powerdown failed|container did not stop|shutdown.*timeout/i,
+    // A start that times out quotes QEMU's argument `-no-shutdown`.
+    /VM quit\/powerdown failed|container did not stop|(?<!-no-)shutdown.*timeout/i,
     'shutdown-timeout',
     'VM quit/powerdown failed - got timeout',
   ],

@@ -231,11 +231,12 @@ describe('in a cluster with faults', () => {
       down: ['failed', /\(web\) on pve1: start failed.*start their monitors/],
       'ha status': ['warning', /Ceph is unavailable/],
       'why db': ['failed', /start their monitors/],
+      'vm show db': ['warning', /storage unavailable/],
     })
 
     const why = await say('why web')
     expect(why.title).toBe('VM 100 (web) does not work: Ceph is unavailable')
-    expect(why.all).not.toMatch(/node pve1 does not answer|-chardev/)
+    expect(why.all).not.toMatch(/node pve1 does not answer|-chardev|shut down in time/)
   })
 
   test('"is it ok?" gets the answer of why while the node is offline', async () => {

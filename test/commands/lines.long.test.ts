@@ -61,7 +61,7 @@ const outsideOfChat: Record<string, string[]> = {
   "no API ends a node's maintenance mode": [
     'undrain-in-maintenance',
     'in-maintenance',
-    'src/cluster/ha/prediction/texts.ts maintenance',
+    'src/cluster/ha/prediction/outlook-texts.ts maintenance',
     'src/cluster/nodes/texts.ts maintenance',
   ],
   'the API does not show expected votes that were lowered by hand': ['loweredUnknown', 'quorumUnknown'],
@@ -75,7 +75,7 @@ const outsideOfChat: Record<string, string[]> = {
   ],
   'no API replaces a disk of a ZFS pool': ['src/features/health/checks/zfs.ts'],
   'Quorum creates no replication jobs': ['no-replication'],
-  'the login to a new guest': ['describeStartedGuest'],
+  'the login to a new guest': ['src/cluster/guests/create/first-start.ts fields'],
   'no API repairs packages, shows a pinned kernel, or runs apt for a token': [
     'src/cluster/nodes/packages/texts.ts',
     'update-old-kernel',

@@ -15,7 +15,7 @@ export default defineWorker({
       refusals: {
         'chrony-not-running': {
           says: 'chrony is in the state "{state}" on {node} after its restart.',
-          hint: 'journalctl -u chrony   # {node}',
+          hint: 'node log {node} service:chrony',
         },
       },
     },
@@ -25,7 +25,7 @@ export default defineWorker({
       refusals: {
         'chrony-not-running': {
           says: 'chrony está en el estado «{state}» en {node} tras reiniciarlo.',
-          hint: 'journalctl -u chrony   # {node}',
+          hint: 'node log {node} service:chrony',
         },
       },
     },

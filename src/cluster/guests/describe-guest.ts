@@ -32,6 +32,7 @@ export function describeStatus(status: string, { guestStates }: Pick<Words, 'gue
 export function describeCondition(guest: GuestFacts, words: Words): string {
   const condition = judgeGuest(guest)
   if (condition === 'start-failed') return words.ha.outlook.startFailed
+  if (condition === 'storage-unavailable') return words.ha.outlook.storageUnavailable
   return condition === 'starting' ? words.guestStates.prelaunch : describeStatus(guest.status, words)
 }
 

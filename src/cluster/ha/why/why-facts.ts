@@ -202,7 +202,11 @@ function listIgnoredRules({ rules = [] }: HaSite): IgnoredRule[] {
 }
 
 /** Proxmox lists a storage as `unknown` on a node that cannot reach it. */
-function findUnreachableDisks({ storages }: HaSite, nodeName: string, disks: readonly Disk[]): Disk[] {
+export function findUnreachableDisks(
+  { storages }: Pick<HaSite, 'storages'>,
+  nodeName: string,
+  disks: readonly Disk[],
+): Disk[] {
   const nodeStorages = storages.filter(({ node }) => node === nodeName)
   const isUnreachable = (disk: Disk) =>
     nodeStorages.find(({ storage }) => storage === disk.storage)?.status === 'unknown'

@@ -92,7 +92,7 @@ async function runProgram(context: InstallContext, { node, program, retryLine }:
       // apt ignores the hangup while dpkg runs, so both outlive their terminal.
       const report = await bestEffort(
         inTerminal(root, node, { command: 'login' }, auditPackages),
-        'the card then says that apt may still run',
+        'the card then says that the update may still run',
       )
       await showRunningApt(context, node, report)
     }
