@@ -19,15 +19,20 @@ const built: Plugin = {
 /** Stories that kill processes or wait for minutes, and exhaustive products. `npm run test:long` runs these. */
 const long = 'test/**/*.long.test.ts'
 
-/**
- * Without times of an earlier run, vitest starts the largest files first. That of the commands' examples is small and takes
- * longest, so it would be left to run alone at the end.
- */
-class ExamplesFirst extends BaseSequencer {
+/** Without times of an earlier run, vitest starts the largest files first. These are small, and must not start late. */
+const earlyFiles = [
+  // These take longest, and would be left to run alone at the end.
+  '/commands/examples.test.ts',
+  '/proof/proof.long.test.ts',
+  // Its ten bots share one process, which starves beside the tests that build an image or start many processes.
+  '/engine/jobs/crash.long.test.ts',
+]
+
+class EarlyFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
-    const isExamples = ({ moduleId }: TestSpecification) => moduleId.endsWith('/commands/examples.test.ts')
-    return [...sorted.filter(isExamples), ...sorted.filter((file) => !isExamples(file))]
+    const isEarly = ({ moduleId }: TestSpecification) => earlyFiles.some((file) => moduleId.endsWith(file))
+    return [...sorted.filter(isEarly), ...sorted.filter((file) => !isEarly(file))]
   }
 }
 
@@ -49,7 +54,7 @@ export default defineConfig({
     pool: 'forks',
     // One more than the two cores of a small machine: most files wait for other processes more than they compute.
     maxWorkers: 3,
-    sequence: { sequencer: ExamplesFirst },
+    sequence: { sequencer: EarlyFilesFirst },
     projects: [
       {
         extends: true,

@@ -44,7 +44,7 @@ const otherTruePlans = [
 
 export const doubtfulReads: Scenario = {
   name: 'doubtful-reads',
-  what: 'Each read of each example fails, or gives a made-up state. The card stays true, or names what is unknown.',
+  what: 'Each read of each example fails, or gives a made-up state. The card stays true, or names what is unknown',
   cases: async ({ short }) => clusters.map((cluster) => `${cluster} ${short ? 'sample' : 'all'}`),
   async run(name) {
     const [cluster = '', extent] = name.split(' ')
