@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { askNode } from '../../src/cluster/nodes/node-probe.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
+import { Endpoints } from '../../src/proxmox/http/endpoints.ts'
 import { type Authority, createAuthority, deadAddress, failureOf, json, startNode, type TestNode } from './server.ts'
 
 let authority: Authority
@@ -58,4 +59,12 @@ test.each([
 
 test('a closed port is told from silence', async () => {
   expect(await askNode(connect(await deadAddress(authority)), 'pve1')).toEqual({ api: 'refuses' })
+})
+
+test('a new process asks a node at the configured endpoints, and not only at the address that it has learned', () => {
+  const endpoints = new Endpoints(['https://127.0.0.1:9001'], Date.now)
+  const [configured] = endpoints.origins
+  endpoints.learn([{ name: 'pve1', address: '127.0.0.2', fingerprint: 'AB' }])
+
+  expect(endpoints.order({ onlyNode: 'pve1' })[0]).toBe(configured)
 })

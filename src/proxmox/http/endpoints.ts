@@ -76,12 +76,20 @@ export class Endpoints {
     if (preference.only !== undefined) return [preference.only]
 
     const { onlyNode } = preference
-    const ownOrigins = onlyNode === undefined ? [] : this.origins.filter((origin) => this.#belongsTo(origin, onlyNode))
-    const candidates = ownOrigins.length > 0 ? ownOrigins : this.origins
+    const candidates = onlyNode === undefined ? this.origins : this.#listOriginsOf(onlyNode)
 
     const ranked = candidates.map((origin) => ({ origin, drawbacks: this.#listDrawbacks(origin, preference) }))
     ranked.sort((a, b) => compareDrawbacks(a.drawbacks, b.drawbacks))
     return ranked.map(({ origin }) => origin)
+  }
+
+  /** A learned address may be out of reach, and a new process does not know yet which configured one is the node's. */
+  #listOriginsOf(node: string): readonly string[] {
+    const ownOrigins = this.origins.filter((origin) => this.#belongsTo(origin, node))
+    if (ownOrigins.length === 0) return this.origins
+
+    const isConfigured = ownOrigins.some((origin) => this.#configured.includes(origin))
+    return isConfigured ? ownOrigins : [...this.unidentified, ...ownOrigins]
   }
 
   /** Which reasons to ask another endpoint first apply to this one, the strongest reason first. */
