@@ -129,6 +129,8 @@ function checkCluster(facts: CommonFacts, kind: LossKind): Check[] {
 }
 
 function checkQuorum({ objections, impact }: NodeStop): Check[] {
+  if (objections.includes('quorum-unknown') && impact.before.unread) return [failed('votes-read')]
+
   const risksQuorum = objections.some((objection) => quorumObjections.includes(objection))
   if (risksQuorum) return [failed('quorum')]
   return [passed('quorum'), warnIf('margin', !impact.after.margin)]
@@ -185,9 +187,10 @@ function checkFailover({ kind, site: cluster, impact, expectsNothing }: NodeFaul
 
   // Without quorum or with HA disarmed nothing can move, which other checks already report.
   const canMoveGuests = impact.after.quorate && !cluster.disarmed
+  const isInDoubt = impact.predictions.some(({ reason }) => reason !== undefined)
   const shouldMoveGuests = canMoveGuests && !expectsNothing
   if (impact.predictions.some(isMoving)) checks.push(passed('moves-nothing'))
-  else if (shouldMoveGuests) checks.push(failed('moves-nothing'))
+  else if (shouldMoveGuests) checks.push(failed(isInDoubt ? 'moves-unknown' : 'moves-nothing'))
 
   return checks
 }
