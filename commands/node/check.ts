@@ -113,9 +113,14 @@ async function readClockOffsets(
   return clockOffsets(await readClocks(onlineNodes, signal))
 }
 
-function rateCounts({ fail, warn }: { fail: number; warn: number }): 'failed' | 'warning' | 'ok' {
+function rateCounts({
+  fail,
+  warn,
+  unknown,
+}: Record<'fail' | 'warn' | 'unknown', number>): 'failed' | 'warning' | 'info' | 'ok' {
   if (fail > 0) return 'failed'
-  return warn > 0 ? 'warning' : 'ok'
+  if (warn > 0) return 'warning'
+  return unknown > 0 ? 'info' : 'ok'
 }
 
 /** Builds one row for each topic: the worst result, what was found, what is required, and what to do. */

@@ -37,12 +37,13 @@ const texts: Bilingual<typeof en> = {
 
 export function findCephOutage(reading: CephReading, language: Language): StorageOutage | undefined {
   const servesData = reading.state === 'running' && judgeRedundancy(reading.status) !== 'unavailable'
-  const [problem] = listProblems(reading, language)
-  if (servesData || !problem) return undefined
+  const problems = listProblems(reading, language)
+  const problem = servesData ? problems.find(({ code }) => code === 'UNKNOWN') : problems[0]
+  if (!problem) return undefined
 
   const { cause, next } = problem
   const action = `${next}\n\`/pve ceph status\``
-  if (reading.state === 'unreadable') return { state: 'warning', summary: texts[language].cephUnknown, cause, action }
+  if (problem.code === 'UNKNOWN') return { state: 'warning', summary: texts[language].cephUnknown, cause, action }
   return { state: 'failed', summary: texts[language].ceph, cause, action }
 }
 

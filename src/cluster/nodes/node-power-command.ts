@@ -107,6 +107,7 @@ export function nodePowerCommand(
 
       const warnings: string[] = []
       if (!isInCluster) warnings.push(power.lone)
+      if (isInCluster && !site.options) warnings.push(fill(words.ha.impact.card.unread, { what: 'datacenter.cfg' }))
       if (isInCluster && losesQuorum) warnings.push(power.quorumLost)
       if (objections.includes('quorum-unknown')) warnings.push(power.quorumUnknown)
       if (objections.includes('ha-no-target')) warnings.push(warnOfStrandedGuests(node, predictions, words))

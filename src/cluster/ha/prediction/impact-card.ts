@@ -55,12 +55,13 @@ const listAffected = ({ predictions }: Impact): Prediction[] => predictions.filt
 
 const isSudden = ({ kind }: Impact): boolean => kind === 'power' || kind === 'network'
 
-export function listVerdicts({ impact, objections }: NodeStop, words: Words): string[] {
+export function listVerdicts({ impact, objections, cephLoss }: NodeStop, words: Words): string[] {
   const texts = words.ha.impact.verdicts
   const verdicts: string[] = []
   if (objections.includes('quorum-lost')) verdicts.push(texts.quorumLost)
   if (objections.includes('quorum-unknown')) verdicts.push(texts.quorumUnknown)
-  if (objections.includes('ceph-unsafe')) verdicts.push(texts.cephUnsafe)
+  if (objections.includes('ceph-unsafe'))
+    verdicts.push(cephLoss.verdict === 'unknown' ? texts.cephUnknown : texts.cephUnsafe)
 
   // Without quorum or Ceph, guests on other nodes are affected too, so a count of this node's would mislead.
   return verdicts.length > 0 ? verdicts : countOutcomes(listAffected(impact), words)
