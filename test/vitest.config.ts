@@ -50,6 +50,7 @@ export default defineConfig({
     testTimeout: 180_000,
     hookTimeout: 180_000,
     server: { deps: { external: [/\/dist\/(?:src|commands|workers)\//] } },
+    setupFiles: ['test/fixtures/local-network.ts'],
     reporters: [progress, 'minimal'],
     pool: 'forks',
     // One more than the two cores of a small machine: most files wait for other processes more than they compute.

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { hostOf, isLoopback } from '../config/address.ts'
 import type { Config } from '../config.ts'
 import { withSharedResources } from '../proxmox/cache.ts'
 import { createProxmox, createProxmoxWriter, type ProxmoxOptions } from '../proxmox/client.ts'
@@ -90,15 +91,27 @@ export const openReaders = (settings: Settings) => openClients(settings, 'read',
 /** For workers: reads and changes with the acting token. */
 export const openWriters = (settings: Settings) => openClients(settings, 'act', createProxmoxWriter)
 
+/** A simulated node names an address such as 172.16.1.104, which a real machine may have. No client connects without a fingerprint. */
+class LabNodes extends KnownNodes {
+  override fingerprintAt(origin: string): string | undefined {
+    return isLoopback(hostOf(new URL(origin))) ? super.fingerprintAt(origin) : undefined
+  }
+}
+
 /**
  * Addresses of each cluster's nodes, kept in `dataDir` so that a restart does not depend on the configured endpoints.
  */
-export function openNodes({ clusters }: Config, dataDir: string): ReadonlyMap<string, KnownNodes> {
+export function openNodes(
+  { clusters }: Config,
+  dataDir: string,
+  { isSimulated = false } = {},
+): ReadonlyMap<string, KnownNodes> {
+  const Nodes = isSimulated ? LabNodes : KnownNodes
   return new Map(
     clusters.map((cluster) => {
       const settings = JSON.stringify([cluster.endpoints, readTlsTrust(cluster)])
       const trust = createHash('sha256').update(settings).digest('base64url')
-      return [cluster.name, new KnownNodes(new KnownNodesFile(join(dataDir, 'nodes', `${cluster.name}.json`), trust))]
+      return [cluster.name, new Nodes(new KnownNodesFile(join(dataDir, 'nodes', `${cluster.name}.json`), trust))]
     }),
   )
 }

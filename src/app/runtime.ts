@@ -207,7 +207,7 @@ export function createRuntime(
     requestRedis,
     subscriber,
     prefix,
-    nodes: openNodes(config, environment.dataDir),
+    nodes: openNodes(config, environment.dataDir, { isSimulated: environment.labControl !== undefined }),
     catalogue,
     access,
     team,

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { localNetworkEnv } from '../fixtures/local-network.ts'
 import { TestInstallation } from '../fixtures/test-installation.ts'
 
 let installation: TestInstallation
@@ -112,6 +113,7 @@ test('a configuration with three faults: all three at once with their lines, and
   ]
   await writeFile(file, `${lines.join('\n')}\n`)
   const env = {
+    ...localNetworkEnv,
     PATH: process.env.PATH ?? '',
     QUORUM_CONFIG: file,
     REDIS_URL: installation.redis.url,

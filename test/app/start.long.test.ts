@@ -6,10 +6,11 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { startSim } from '../../src/simulator/sim.ts'
 import { lineWith } from '../bench/installation.ts'
+import { localNetworkEnv } from '../fixtures/local-network.ts'
 
 const root = join(import.meta.dirname, '../..')
 const cli = join(root, 'dist/src/cli.js')
-const env = { PATH: process.env.PATH }
+const env = { ...localNetworkEnv, PATH: process.env.PATH }
 
 async function start(cwd: string) {
   const child = spawn(process.execPath, [cli, 'start'], { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] })
