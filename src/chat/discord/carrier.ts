@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
-import { ChannelType, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
+import { ChannelType, Routes } from 'discord.js'
 import { pushTitleOf } from '../../core/cards/push.ts'
-import type { Message } from '../../core/message.ts'
 import {
   type DeliveryErrors,
   type FindRequester,
@@ -14,36 +13,22 @@ import {
 } from '../cards.ts'
 import { describeUnsentAnswer, say } from '../texts.ts'
 import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
-import { Code, codeOf, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
+import { Code, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
-import { showMentions, withMentions } from './mentions.ts'
+import { showMentions } from './mentions.ts'
 import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
+import { DiscordPoster, idOf, type Post, type PosterOptions } from './poster.ts'
 import { PrivateReplies, type ReplyResult } from './private-replies.ts'
-import { filesOf, markerId, renderNotice, renderPush, renderShort } from './render.ts'
+import { filesOf, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
-import { cut, plain } from './texts.ts'
 
-interface Options {
-  /** With the bot token. It must neither retry nor wait for a rate limit: the delivery of cards does both. */
-  rest: Pick<REST, 'get' | 'post' | 'patch' | 'delete'>
+interface Options extends PosterOptions {
   applicationId: string
   tokens: InteractionTokens
   errors: DeliveryErrors
   lookOf: LookOf
   syntax: SlashSyntax
   findRequester?: FindRequester | undefined
-  /** What a card says, for the name of its thread. */
-  card(key: string): Promise<{ message: Message } | undefined>
-}
-
-/** A card that is to be posted. */
-interface Post {
-  card: ShownCard
-  drawings: Drawing<object>[]
-  /** Discord takes two posts with one nonce for the same message. */
-  nonce: string
-  /** An earlier try may have posted it. */
-  isRetry: boolean
 }
 
 interface PostAttempt {
@@ -55,19 +40,6 @@ interface PostAttempt {
   replacedPosted: string | undefined
 }
 
-/** How many messages are searched for one whose answer was lost. */
-const searchedMessageCount = 50
-
-const noThreadCodes = [
-  Code.missingPermissions,
-  Code.missingAccess,
-  Code.wrongChannelType,
-  Code.tooManyThreads,
-  Code.unknownMessage,
-  Code.threadArchived,
-  Code.threadLocked,
-]
-
 /**
  * Shows cards in Discord with the bot token. A card is one message, which is edited. Its replies are in the thread below it,
  * or answer it where no thread is possible. A refusal is shown to its asker alone while the token of their interaction is
@@ -77,12 +49,12 @@ export class DiscordCarrier {
   readonly platform = 'discord'
   readonly passing = isPassing
   readonly #options: Options
+  readonly #poster: DiscordPoster
   readonly #privateReplies: PrivateReplies
-  /** The channel of the direct messages with a person, by the person's id. */
-  readonly #directMessages = new Map<string, string>()
 
   constructor(options: Options) {
     this.#options = options
+    this.#poster = new DiscordPoster(options)
     this.#privateReplies = new PrivateReplies(options)
   }
 
@@ -119,7 +91,7 @@ export class DiscordCarrier {
 
     const postAs = (drawings: Drawing<object>[]): Promise<string> => {
       const post = { card, drawings, nonce, isRetry }
-      return this.#postInPlace(post, rootPosted).catch((error) => this.#postElsewhere(post, rootPosted, error))
+      return this.#poster.postInPlace(post, rootPosted).catch((error) => this.#postElsewhere(post, rootPosted, error))
     }
     const look = this.#options.lookOf(card)
 
@@ -183,17 +155,17 @@ export class DiscordCarrier {
       if (!isGone(error)) throw error
     }
 
-    const posted = await this.#postToTarget({ ...post, card: { ...card, target: `discord:${person}` } }).catch(
-      (error) => {
+    const posted = await this.#poster
+      .postToTarget({ ...post, card: { ...card, target: `discord:${person}` } })
+      .catch((error) => {
         if (!isGone(error)) throw error
 
         // The notice has its own key, so that an interim message of the card is not taken for it.
         const key = `${card.key}~unsent`
         const look = this.#options.lookOf(card)
         const drawings = [{ body: renderShort(describeUnsentAnswer(look.language), key, person, look) }]
-        return this.#postInPlace({ ...post, card: { ...card, key }, drawings, nonce: nonceOf(key) }, undefined)
-      },
-    )
+        return this.#poster.postInPlace({ ...post, card: { ...card, key }, drawings, nonce: nonceOf(key) }, undefined)
+      })
 
     // Such a place is never edited, so the answer cannot replace the notice later.
     return `${ephemeral}/${parsePlace(posted).message}`
@@ -220,7 +192,7 @@ export class DiscordCarrier {
     const recipient = idOf(card.target)
     const drawings = [{ body: renderNotice(card.key, recipient, this.#options.lookOf(card)) }]
     const post = { card, drawings, nonce: nonceOf(card.key), isRetry }
-    const posted = await this.#postOnce(post, threadIdOf(thread) ?? idOf(target))
+    const posted = await this.#poster.postOnce(post, threadIdOf(thread) ?? idOf(target))
 
     // The card of the thread may answer somebody else's command.
     const interaction = await this.#privateReplies.findInteraction(thread)
@@ -257,15 +229,6 @@ export class DiscordCarrier {
     return drawingsOf(this.#options.syntax.rewrite(card.message), card.key, this.#options.lookOf(card))
   }
 
-  /** Posts in the thread where the command was typed, else below the card that it belongs to, else to its target. */
-  async #postInPlace(post: Post, rootPosted: string | undefined): Promise<string> {
-    const typedIn = threadIdOf(post.card.thread)
-    if (typedIn !== undefined) return this.#postOnce(post, typedIn)
-
-    const root = parsePlace(rootPosted ?? ephemeral)
-    return root.channel === ephemeral ? this.#postToTarget(post) : this.#postInThread(post, root)
-  }
-
   /**
    * Posts a card whose own place is locked, deleted or closed to the bot: in the channel of its thread, else to the person who
    * waits for it. What comes from a private place goes to that person first, and the channel gets only its short form.
@@ -296,7 +259,7 @@ export class DiscordCarrier {
 
     for (const alternative of alternatives) {
       try {
-        return await this.#postToTarget(alternative)
+        return await this.#poster.postToTarget(alternative)
       } catch (error) {
         if (!isPlaceClosed(error)) throw error
       }
@@ -314,82 +277,7 @@ export class DiscordCarrier {
       return !isCode(error, Code.unknownChannel)
     }
   }
-
-  /** A thread below a message has the id of that message. */
-  async #postInThread(post: Post, root: Place): Promise<string> {
-    try {
-      return await this.#postOnce(post, root.message)
-    } catch (error) {
-      if (!isCode(error, Code.unknownChannel)) throw error
-    }
-
-    try {
-      await this.#openThread(post.card, root)
-    } catch (error) {
-      if (!isCode(error, ...noThreadCodes)) throw error
-      return this.#postOnce(post, root.channel, { message_id: root.message, fail_if_not_exists: false })
-    }
-
-    return this.#postOnce({ ...post, isRetry: false }, root.message)
-  }
-
-  async #openThread(card: ShownCard, { channel, message }: Place): Promise<void> {
-    const title = (await this.#options.card(card.thread!))?.message.title ?? card.message.title
-    const name = cut(plain(title).replace(/\s+/g, ' ').trim(), 100) || 'Quorum'
-    const body = { name, auto_archive_duration: ThreadAutoArchiveDuration.OneDay }
-    await this.#options.rest.post(Routes.threads(channel, message), { body }).catch((error: unknown) => {
-      if (!isCode(error, Code.threadExists)) throw error
-    })
-  }
-
-  /** Posts to the card's target: a channel, or a person in their direct messages. */
-  async #postToTarget(post: Post): Promise<string> {
-    const target = idOf(post.card.target)
-    const known = this.#directMessages.get(target)
-    try {
-      return await this.#postOnce(post, known ?? target)
-    } catch (error) {
-      if (known !== undefined || !isCode(error, Code.unknownChannel)) throw error
-
-      const body = { recipient_id: target }
-      const opened = await this.#options.rest.post(Routes.userChannels(), { body }).catch((refused) => {
-        // It is no person either.
-        throw codeOf(refused) === undefined ? refused : error
-      })
-      const { id } = opened as { id: string }
-      this.#directMessages.set(target, id)
-      return this.#postOnce(post, id)
-    }
-  }
-
-  async #postOnce(post: Post, channel: string, repliesTo?: object): Promise<string> {
-    const earlier = post.isRetry ? await this.#findPosted(post.card, channel) : undefined
-    if (earlier !== undefined) return `${channel}/${earlier}`
-
-    const settings: Record<string, unknown> = { nonce: post.nonce, enforce_nonce: true }
-    if (repliesTo) settings.message_reference = repliesTo
-
-    const drawings = post.drawings.map((drawing) => withMentions(drawing, post.card.mentions))
-    const id = await send(drawings, ({ body, ...files }) =>
-      this.#options.rest.post(Routes.channelMessages(channel), { body: { ...body, ...settings }, ...files }),
-    )
-    return `${channel}/${id}`
-  }
-
-  /** The id of the message with the mark of this card, if an earlier try has posted it. */
-  async #findPosted({ key, replaced }: ShownCard, channel: string): Promise<string | undefined> {
-    const query = new URLSearchParams({ limit: String(searchedMessageCount) })
-    const messages = (await this.#options.rest.get(Routes.channelMessages(channel), { query })) as {
-      id: string
-      components?: { id?: number }[]
-    }[]
-
-    const afterId = BigInt(replaced ? parsePlace(replaced.posted).message : 0)
-    return messages.find(({ id, components }) => BigInt(id) > afterId && components?.[0]?.id === markerId(key))?.id
-  }
 }
-
-const idOf = (target: string): string => target.slice('discord:'.length)
 
 const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined =>
   onlyTo?.startsWith('discord:') ? idOf(onlyTo) : undefined

@@ -1,0 +1,138 @@
+/**
+ * Posts one message in a channel, a thread or a person's direct messages, and opens the last two when needed. After a lost answer
+ * it looks for the message before it posts again. carrier.ts decides who may see a card, and where it goes after a refusal.
+ */
+
+import { type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
+import type { Message } from '../../core/message.ts'
+import type { ShownCard } from '../cards.ts'
+import { type Drawing, send } from './drawings.ts'
+import { Code, codeOf, isCode } from './errors.ts'
+import { withMentions } from './mentions.ts'
+import { ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
+import { markerId } from './render.ts'
+import { cut, plain } from './texts.ts'
+
+export interface PosterOptions {
+  /** With the bot token. It must neither retry nor wait for a rate limit: the delivery of cards does both. */
+  rest: Pick<REST, 'get' | 'post' | 'patch' | 'delete'>
+  /** What a card says, for the name of its thread. */
+  card(key: string): Promise<{ message: Message } | undefined>
+}
+
+/** A card that is to be posted. */
+export interface Post {
+  card: ShownCard
+  drawings: Drawing<object>[]
+  /** Discord takes two posts with one nonce for the same message. */
+  nonce: string
+  /** An earlier try may have posted it. */
+  isRetry: boolean
+}
+
+/** How many messages are searched for one whose answer was lost. */
+const searchedMessageCount = 50
+
+const noThreadCodes = [
+  Code.missingPermissions,
+  Code.missingAccess,
+  Code.wrongChannelType,
+  Code.tooManyThreads,
+  Code.unknownMessage,
+  Code.threadArchived,
+  Code.threadLocked,
+]
+
+export class DiscordPoster {
+  readonly #options: PosterOptions
+  /** The channel of the direct messages with a person, by the person's id. */
+  readonly #directMessages = new Map<string, string>()
+
+  constructor(options: PosterOptions) {
+    this.#options = options
+  }
+
+  /** Posts in the thread where the command was typed, else below the card that it belongs to, else to its target. */
+  async postInPlace(post: Post, rootPosted: string | undefined): Promise<string> {
+    const typedIn = threadIdOf(post.card.thread)
+    if (typedIn !== undefined) return this.postOnce(post, typedIn)
+
+    const root = parsePlace(rootPosted ?? ephemeral)
+    return root.channel === ephemeral ? this.postToTarget(post) : this.#postInThread(post, root)
+  }
+
+  /** A thread below a message has the id of that message. */
+  async #postInThread(post: Post, root: Place): Promise<string> {
+    try {
+      return await this.postOnce(post, root.message)
+    } catch (error) {
+      if (!isCode(error, Code.unknownChannel)) throw error
+    }
+
+    try {
+      await this.#openThread(post.card, root)
+    } catch (error) {
+      if (!isCode(error, ...noThreadCodes)) throw error
+      return this.postOnce(post, root.channel, { message_id: root.message, fail_if_not_exists: false })
+    }
+
+    return this.postOnce({ ...post, isRetry: false }, root.message)
+  }
+
+  async #openThread(card: ShownCard, { channel, message }: Place): Promise<void> {
+    const title = (await this.#options.card(card.thread!))?.message.title ?? card.message.title
+    const name = cut(plain(title).replace(/\s+/g, ' ').trim(), 100) || 'Quorum'
+    const body = { name, auto_archive_duration: ThreadAutoArchiveDuration.OneDay }
+    await this.#options.rest.post(Routes.threads(channel, message), { body }).catch((error: unknown) => {
+      if (!isCode(error, Code.threadExists)) throw error
+    })
+  }
+
+  /** Posts to the card's target: a channel, or a person in their direct messages. */
+  async postToTarget(post: Post): Promise<string> {
+    const target = idOf(post.card.target)
+    const known = this.#directMessages.get(target)
+    try {
+      return await this.postOnce(post, known ?? target)
+    } catch (error) {
+      if (known !== undefined || !isCode(error, Code.unknownChannel)) throw error
+
+      const body = { recipient_id: target }
+      const opened = await this.#options.rest.post(Routes.userChannels(), { body }).catch((refused) => {
+        // It is no person either.
+        throw codeOf(refused) === undefined ? refused : error
+      })
+      const { id } = opened as { id: string }
+      this.#directMessages.set(target, id)
+      return this.postOnce(post, id)
+    }
+  }
+
+  async postOnce(post: Post, channel: string, repliesTo?: object): Promise<string> {
+    const earlier = post.isRetry ? await this.#findPosted(post.card, channel) : undefined
+    if (earlier !== undefined) return `${channel}/${earlier}`
+
+    const settings: Record<string, unknown> = { nonce: post.nonce, enforce_nonce: true }
+    if (repliesTo) settings.message_reference = repliesTo
+
+    const drawings = post.drawings.map((drawing) => withMentions(drawing, post.card.mentions))
+    const id = await send(drawings, ({ body, ...files }) =>
+      this.#options.rest.post(Routes.channelMessages(channel), { body: { ...body, ...settings }, ...files }),
+    )
+    return `${channel}/${id}`
+  }
+
+  /** The id of the message with the mark of this card, if an earlier try has posted it. */
+  async #findPosted({ key, replaced }: ShownCard, channel: string): Promise<string | undefined> {
+    const query = new URLSearchParams({ limit: String(searchedMessageCount) })
+    const messages = (await this.#options.rest.get(Routes.channelMessages(channel), { query })) as {
+      id: string
+      components?: { id?: number }[]
+    }[]
+
+    const afterId = BigInt(replaced ? parsePlace(replaced.posted).message : 0)
+    return messages.find(({ id, components }) => BigInt(id) > afterId && components?.[0]?.id === markerId(key))?.id
+  }
+}
+
+export const idOf = (target: string): string => target.slice('discord:'.length)
