@@ -1,13 +1,9 @@
 import { z } from 'zod'
 import { describeBackup } from '../../src/cluster/backups/backups.ts'
 import { readGuestBackups } from '../../src/cluster/backups/ownership.ts'
-import type { Drive } from '../../src/cluster/guests/config/drives.ts'
-import type { Nic } from '../../src/cluster/guests/config/nics.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
-import { describeStartup } from '../../src/cluster/guests/config/start-order.ts'
-import { nameOsType } from '../../src/cluster/guests/create/os-types.ts'
+import { describeConfig } from '../../src/cluster/guests/config-fields.ts'
 import { describeLoad, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
-import { describeDrive } from '../../src/cluster/guests/disks/disks.ts'
 import { expiryIn } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/cluster/guests/guest.ts'
 import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
@@ -16,14 +12,13 @@ import { asksAgent } from '../../src/cluster/guests/network.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { findUnreachableDisks } from '../../src/cluster/ha/why/why-facts.ts'
-import { arg, formatSize, MiB } from '../../src/core/args.ts'
+import { arg } from '../../src/core/args.ts'
 import { asDetail, cellToField } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { fill, type Values } from '../../src/core/language.ts'
-import type { Field } from '../../src/core/message.ts'
-import { optionalField } from '../../src/core/message.ts'
+import { type Field, optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
@@ -306,26 +301,6 @@ function describeLastBackup({ services, asker }: Context, { backups: list }: Det
   return isListComplete ? none : unknown
 }
 
-function describeConfig({ say, services, asker }: Context, facts: GuestFacts): Field[] {
-  const words = services.words[asker.language]
-  const { yes, no } = words.say
-  const { guest, config } = facts
-  const { nics, drives, devices, startsOnBoot, isProtected, tags } = parseConfig(config)
-
-  return [
-    ...describeHardware(facts, say, words),
-    ...nics.map((nic) => nicField(nic, say)),
-    ...drives.map((drive) => driveField(drive, guest.vmid, say)),
-    ...devices.map(({ key }) => ({ name: key, value: config[key]! })),
-    ...optionalField(say('agent'), guest.kind === 'qemu' && say(hasAgent(facts) ? 'agentOn' : 'agentOff')),
-    { name: say('start'), value: startsOnBoot ? yes : no },
-    ...optionalField(say('startup'), describeStartup(config.startup, asker.language)),
-    ...optionalField(say('protection'), isProtected && yes),
-    ...optionalField(say('tags'), tags.join(', ')),
-    ...optionalField(say('pool'), guest.pool),
-  ]
-}
-
 function describeHa({ guest, state }: GuestFacts, say: Say): Field {
   if (!state.haManaged) return asDetail({ name: 'HA', value: say('noHa') })
   return { name: 'HA', value: guest.haState ?? '…', tone: haTone(guest.haState ?? 'queued') }
@@ -343,45 +318,4 @@ function loadFields(guest: Guest, say: Say, words: Words): Field[] {
     { name: say('cpuUsage'), value: fill(words.labels.cpuLoad, { percent, cores: guest.cpus }), percent },
     cellToField(say('memoryUsage'), load.memory),
   ]
-}
-
-function describeHardware(facts: GuestFacts, say: Say, { labels }: Words): Field[] {
-  const { config, guest } = facts
-  const { memoryMiB, minMemoryMiB } = parseConfig(config)
-  const memory = formatSize(memoryMiB * MiB)
-  const least = formatSize(minMemoryMiB * MiB)
-  const ostype = config.ostype ?? (guest.kind === 'qemu' ? 'other' : 'unmanaged')
-  return [
-    { name: labels.cpu, value: describeCores(facts, say) },
-    { name: labels.memory, value: least === memory ? memory : say('memory', { memory, least }) },
-    { name: say('system'), value: ostype, short: nameOsType(ostype) },
-  ]
-}
-
-function describeCores({ config, guest, nodes }: GuestFacts, say: Say): string {
-  const { cores, sockets } = parseConfig(config)
-  if (cores === 'all') return say('allCores', { cores: nodes.find(({ name }) => name === guest.node)?.cpus || '?' })
-  return sockets === 1 ? say('cores', { cores }) : say('sockets', { sockets, cores })
-}
-
-function nicField({ key, model, mac = '', bridge = '-', vlan, isConnected, options }: Nic, say: Say): Field {
-  let value = say('nic', { model: options.name ?? model, mac, bridge })
-  if (vlan !== undefined) value += say('tag', { tag: vlan })
-  if (!isConnected) value += say('linkDown')
-  return { name: say('network', { key }), value }
-}
-
-function driveField(drive: Drive, vmid: number, say: Say): Field {
-  const { key, options } = drive
-  if (drive.kind === 'unused') return { name: key, value: say('unused', { volid: drive.volid, vmid, key }) }
-  if (drive.kind === 'cloud-init') return { name: `Cloud-init ${key}`, value: drive.volid }
-  if (drive.kind === 'cdrom') {
-    const disc = drive.disc === 'cdrom' ? say('hostDrive') : drive.disc
-    return { name: say('drive', { key }), value: disc === 'none' ? say('empty') : say('toEject', { disc, vmid, key }) }
-  }
-  const source = describeDrive(drive)
-  return {
-    name: say(drive.kind === 'bind-mount' ? 'bindMount' : 'disk', { key }),
-    value: options.mp === undefined ? source : say('mounted', { source, path: options.mp }),
-  }
 }
