@@ -1,7 +1,7 @@
 import { type HaSite, judgeSite, sidOf } from '../../cluster/guests/ha-state.ts'
 import { isBroken } from '../../cluster/guests/troubles.ts'
 import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
-import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/outlook.ts'
+import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/forecast.ts'
 import { type Intake, judgeIntake } from '../../cluster/ha/receiving-nodes.ts'
 import { type GuestCondition, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { type HaVerdict, protectionOf } from '../../core/evidence/ha-protection.ts'

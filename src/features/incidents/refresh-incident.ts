@@ -68,7 +68,7 @@ function markStale(incident: Incident, since: string | undefined): Incident {
   return isUnchanged ? incident : { ...incident, staleSince }
 }
 
-/** HA restarts the guests of a failed node within 2 to 4 minutes; see `recoveryTime` in src/cluster/ha/prediction/outlook.ts. */
+/** HA restarts the guests of a failed node within 2 to 4 minutes; see `recoveryTime` in src/cluster/ha/prediction/forecast.ts. */
 const recoveredWithinMs = 5 * 60_000
 
 const isAwaitingRecovery = ({ haState }: Affected): boolean => haState === 'started' || haState === 'fence'

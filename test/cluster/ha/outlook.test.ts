@@ -1,11 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { HaSite } from '../../../src/cluster/guests/ha-state.ts'
-import {
-  describeOutlook,
-  type OutlookFacts,
-  type OutlookGuest,
-  type OutlookNode,
-} from '../../../src/cluster/ha/prediction/outlook.ts'
+import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../../src/cluster/ha/prediction/forecast.ts'
+import { describeOutlook } from '../../../src/cluster/ha/prediction/outlook.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import { outlookGuestsOfNode, outlookNode } from '../../../src/features/incidents/outlook-facts.ts'
 import { en } from '../../../src/text/en.ts'

@@ -1,60 +1,19 @@
-// Puts the outlook of a failed node into words: what is broken, what happens next by itself, and what a person should do.
-import type { GuestCondition } from '../../../core/evidence/guest-condition.ts'
-import { hasGap, type Protection } from '../../../core/evidence/ha-protection.ts'
 import { conclude, known, type Reason } from '../../../core/evidence/observed.ts'
 import { fill, type Language, type Values } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import type { Quorum } from '../quorum.ts'
-
-/** A node, as far as the outlook depends on it. */
-export interface OutlookNode {
-  name: string
-  /** `fenced`: HA has its lock, and may start its guests elsewhere. */
-  state: 'online' | 'offline' | 'fencing' | 'fenced'
-  /** For how long it has been offline, if that is known. */
-  offlineSeconds?: number
-  /** Whether the HA manager ran on it, if that is known. */
-  isManager?: boolean
-  /** It is known to be off. Otherwise an offline node may be running without a network, and so may its guests. */
-  isOff?: boolean
-  /** It is online again after a failure, so HA may have to wait for its old locks to expire. */
-  isBack?: boolean
-}
-
-/** A guest that runs on the node, or ran there when the node failed. Leave out those that run elsewhere by now. */
-export interface OutlookGuest {
-  /** Its id in HA, such as `vm:100`. */
-  guest: string
-  name?: string | undefined
-  /** As read last. On a node that is not online it is ignored: Proxmox keeps such guests `running` for a minute. */
-  running?: boolean | undefined
-  /** Proxmox's HA state, such as `started`, `error` or `freeze`. A guest that HA does not manage has none. */
-  haState?: string | undefined
-  /** Tells a guest that is stopped from one that has a process and does not work. */
-  condition?: GuestCondition | undefined
-  protection?: Protection | undefined
-  /** The node on which HA is expected to restart it, where that is predicted. */
-  target?: string
-  /** No other node can start it: a disk, a CD image or a device exists only on this node. */
-  isTied?: boolean | undefined
-  /** The only nodes that could take it over are in maintenance mode. */
-  waitsForMaintenance?: boolean | undefined
-  /** Whether another node can start it could not be checked before its node failed. */
-  isStartUnverified?: boolean | undefined
-}
-
-export interface OutlookFacts {
-  node: OutlookNode
-  guests: readonly OutlookGuest[]
-  hasQuorum: boolean
-  /** HA was disarmed: it restarts nothing. */
-  isHaDisarmed?: boolean
-  /** Why a problem may have gone unseen. */
-  unread?: Reason | undefined
-  /** The nodes that `node wake` cannot power on. */
-  manualPowerNodes?: readonly string[] | undefined
-}
+import {
+  type Forecast,
+  type ForecastGroup,
+  groupByForecast,
+  isDown,
+  type OutlookFacts,
+  type OutlookGuest,
+  type OutlookNode,
+  type RecoveryTime,
+  secondsToRecovery,
+} from './forecast.ts'
 
 /** What people want to know of a failure, in this order. Each part is one or more sentences. */
 export interface Outlook {
@@ -66,30 +25,6 @@ export interface Outlook {
   action: string
   /** `action` as complete command lines, in their order. */
   commands: string[]
-}
-
-/** Seconds from the loss of a node until HA has started its guests elsewhere. */
-export interface RecoveryTime {
-  from: number
-  to: number
-}
-
-/**
- * The node's lock expires after 120 s, and HA looks every 10 s. If the HA manager was lost with the node, another node
- * takes over first, which costs a minute more. Measured on recorded failures: 121 to 125 s, with the manager 181 s.
- */
-export function recoveryTime(isManager?: boolean): RecoveryTime {
-  return { from: isManager ? 180 : 120, to: isManager === false ? 180 : 240 }
-}
-
-/** What will become of a guest that needs something to happen. */
-type Forecast = keyof Words['ha']['outlook']['forecasts']
-
-/** Guests about which one sentence can be said. */
-interface ForecastGroup {
-  forecast: Forecast
-  target: string | undefined
-  guests: OutlookGuest[]
 }
 
 export interface Reader {
@@ -250,93 +185,6 @@ export function outlookFields({ next, action, commands }: Outlook, { ha }: Words
   if (next !== '') fields.push({ name: labels.next, value: next })
   fields.push({ name: labels.action, value: [action, ...commandLines].join('\n') })
   return fields
-}
-
-/** HA states of guests that are stopped because somebody wants that. */
-const stoppedOnRequest = new Set(['stopped', 'disabled', 'request_stop', 'stopping'])
-
-/** Whether the guest should be running and is not. */
-export function isDown({ running, haState }: OutlookGuest, node: OutlookNode): boolean {
-  if (stoppedOnRequest.has(haState ?? '')) return false
-  return node.state !== 'online' || running === false
-}
-
-function groupByForecast(facts: OutlookFacts): ForecastGroup[] {
-  const groups: ForecastGroup[] = []
-
-  for (const guest of facts.guests) {
-    const forecast = findForecast(guest, facts)
-    if (forecast === undefined) continue
-
-    const target = forecast === 'restarts' ? guest.target : undefined
-    const group = groups.find((candidate) => candidate.forecast === forecast && candidate.target === target)
-    if (group) group.guests.push(guest)
-    else groups.push({ forecast, target, guests: [guest] })
-  }
-
-  return groups
-}
-
-const forecastByCondition: Partial<Record<GuestCondition, Forecast>> = {
-  paused: 'paused',
-  halted: 'hangs',
-  'start-failed': 'hangs',
-  frozen: 'ioError',
-  starting: 'booting',
-  unfamiliar: 'unclear',
-  unknown: 'unclear',
-}
-
-/** These need a person also while the guest runs. */
-function findHaFault({ protection }: OutlookGuest): Forecast | undefined {
-  if (protection?.verdict === 'unknown') return 'haUnknown'
-  if (hasGap(protection, 'no-manager')) return 'noManager'
-  if (hasGap(protection, 'disarmed')) return 'disarmed'
-  return hasGap(protection, 'dead-lrm') ? 'deadLrm' : undefined
-}
-
-/** A guest has no forecast if it works, is stopped on request, or waits for quorum as everything does. */
-function findForecast(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: OutlookFacts): Forecast | undefined {
-  const { haState } = guest
-  const isOnline = node.state === 'online'
-
-  if (haState === 'error') return 'error'
-
-  const ownFault = isOnline && guest.condition ? forecastByCondition[guest.condition] : undefined
-  const fault = ownFault ?? findHaFault(guest)
-  if (fault !== undefined) return fault
-
-  if (!isDown(guest, node)) return undefined
-  if (haState === undefined || haState === 'ignored') return isOnline ? 'needsStart' : 'needsNode'
-
-  if (!hasQuorum) return undefined
-  if (isHaDisarmed) return 'disarmed'
-  if (haState === 'freeze') return isOnline ? 'unfreezes' : 'frozen'
-
-  if (isOnline) {
-    // With `ha-rebalance-on-start`, HA chooses the node of a requested start again.
-    if (haState.startsWith('request_start')) return 'startsOnRequest'
-    return node.isBack ? 'startsAfterFailure' : 'starts'
-  }
-
-  if (guest.waitsForMaintenance) return 'maintenance'
-  if (haState === 'recovery') return 'noTarget'
-  if (guest.isTied) return 'tied'
-  if (secondsToRecovery(node).to === 0) return 'overdue'
-  return guest.isStartUnverified ? 'mayRestart' : 'restarts'
-}
-
-/** For how long a node in each state has been offline at least. */
-const minOfflineSeconds = { online: 0, offline: 0, fencing: 60, fenced: 120 }
-
-/** Computes what is left of the recovery time. It is zero once the recovery is overdue. */
-function secondsToRecovery({ state, offlineSeconds, isManager }: OutlookNode): RecoveryTime {
-  const { from, to } = recoveryTime(isManager)
-  const elapsedSeconds = offlineSeconds ?? minOfflineSeconds[state]
-
-  // Once the node is fenced, HA is about to start its guests, however long the rest took.
-  if (state === 'fenced') return { from: 0, to: elapsedSeconds < to + 60 ? 60 : 0 }
-  return { from: Math.max(0, from - elapsedSeconds), to: Math.max(0, to - elapsedSeconds) }
 }
 
 /** Words a wait like this: `in 2 to 4 minutes`, `within 3 minutes`, `within a minute`. */

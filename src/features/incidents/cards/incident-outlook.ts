@@ -1,5 +1,6 @@
 /** Writes the outlook on the card of an open incident: what is broken, what happens next, and what people should do. */
-import { describeOutlook, type OutlookNode } from '../../../cluster/ha/prediction/outlook.ts'
+import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
+import { describeOutlook } from '../../../cluster/ha/prediction/outlook.ts'
 import { fill } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
 import { cephOutlook, isCephIncident, withCeph } from '../ceph-card.ts'

@@ -6,12 +6,8 @@ import { guestTitle } from '../../../cluster/guests/guest.ts'
 import type { WithWords } from '../../../cluster/guests/guest-command.ts'
 import { findManaged, type HaSite, judgeSite, readHa, sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { withKnownNames } from '../../../cluster/guests/known-names.ts'
-import {
-  describeOutlook,
-  describeUnread,
-  type OutlookNode,
-  outlookFields,
-} from '../../../cluster/ha/prediction/outlook.ts'
+import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
+import { describeOutlook, describeUnread, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
 import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
