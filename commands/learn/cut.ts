@@ -57,6 +57,7 @@ export default defineCommand({
       cluster.change({ kind: `cut-${args.what}`, node })
       return {
         title,
+        state: 'ok',
         text: say('watch', { node }),
         actions: [commandButton(`learn restore ${node}`, say('restore', { node }))],
       }

@@ -55,7 +55,7 @@ export default defineCommand({
         cluster.change({ kind: 'restore-network', node })
         cluster.change({ kind: 'restore-power', node })
       }
-      return { title, text: say('watch') }
+      return { title, state: 'ok', text: say('watch') }
     })
   },
 })

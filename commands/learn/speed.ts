@@ -42,7 +42,7 @@ export default defineCommand({
     if (speed === undefined) return answer(card)
     return changeLab(card.title, async () => {
       cluster.setSpeed(speed)
-      return card
+      return { ...card, state: 'ok' }
     })
   },
 })

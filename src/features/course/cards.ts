@@ -1,8 +1,6 @@
-/** The pieces of the cards that the guided part and the challenge share. */
-import type { Answer } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
 import { fill, type Language } from '../../core/language.ts'
-import { type Action, commandButton } from '../../core/message.ts'
+import { type Action, commandButton, type Message } from '../../core/message.ts'
 import type { Services } from '../../core/services.ts'
 import type { Finding } from './checks/finding.ts'
 import { type AnswerLetter, answerLetters, type Question } from './lesson.ts'
@@ -46,7 +44,7 @@ export async function notDoneCard(
   findings: readonly Finding[],
   { jobs }: Services,
   language: Language,
-): Promise<Answer> {
+): Promise<Message> {
   const sentences = new Set(findings.map(({ says }) => `• ${toCardText(says[language])}`))
   const liveJobs = await jobs.list({ live: true, most: 3 })
   const busy = liveJobs.map((job) => fill(courseTexts[language].busy, { job: job.title }))

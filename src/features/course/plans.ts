@@ -1,8 +1,8 @@
-import { type ActPlan, type Answer, act, type Plan } from '../../core/command.ts'
+import { type ActPlan, act, type Plan } from '../../core/command.ts'
 
 /** A change to a student's progress or simulated hardware, which has no equivalent in Proxmox for `--explain` to show. */
-export const changeLab = (title: string, change: () => Promise<Answer>): Plan =>
-  act({ title, shows: [], explain: { shell: [], clicks: [] }, act: async () => ({ state: 'ok', ...(await change()) }) })
+export const changeLab = (title: string, change: ActPlan['act']): Plan =>
+  act({ title, shows: [], explain: { shell: [], clicks: [] }, act: change })
 
 /** A step that costs points or cannot be taken back. */
 export const afterConfirmation = (

@@ -1,7 +1,5 @@
-/** The cards of an exam that is not handed in. None has a report that can be clicked. */
-import type { Answer } from '../../../core/command.ts'
 import { fill, type Language } from '../../../core/language.ts'
-import { type Action, commandButton } from '../../../core/message.ts'
+import { type Action, commandButton, type Message } from '../../../core/message.ts'
 import { spellOption } from '../../../core/spanish/spanish-arguments.ts'
 import type { Progress } from '../classroom/student.ts'
 import type { ExamAttempt } from './attempt.ts'
@@ -66,7 +64,7 @@ export function describeWork(language: Language): string {
   return [texts.tools, reporting, describeScoring(language), texts.handIn].join('\n\n')
 }
 
-export function examCard(progress: Progress, language: Language): Answer {
+export function examCard(progress: Progress, language: Language): Message {
   const night = drawNight(progress.exams!.at(-1)!.seed)
   return {
     title: titleOfExam(progress, language),
@@ -78,7 +76,7 @@ export function examCard(progress: Progress, language: Language): Answer {
 }
 
 /** Shows what the student has reported. It says nothing about the cluster or about which reports are right. */
-export function sheetCard({ diagnoses = [], activeSeconds, hintCount }: ExamAttempt, language: Language): Answer {
+export function sheetCard({ diagnoses = [], activeSeconds, hintCount }: ExamAttempt, language: Language): Message {
   const { sheet, handIn } = examTexts[language]
   const reports = listAsBullets(diagnoses.map((diagnosis) => describeDiagnosis(diagnosis, language)))
   const paragraphs = diagnoses.length === 0 ? [sheet.none] : [reports, sheet.noFeedback]

@@ -83,7 +83,7 @@ export function planReset(attempt: ExamAttempt, { asker: { language }, services 
   if (isHandedIn(attempt)) {
     return changeLab(reset.title, async () => {
       await student.cluster.reset(startingStateOf(night))
-      return { title: reset.done, text: reset.gradeStays, actions: examButtons(['result'], language) }
+      return { title: reset.done, state: 'ok', text: reset.gradeStays, actions: examButtons(['result'], language) }
     })
   }
 

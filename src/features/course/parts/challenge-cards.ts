@@ -1,5 +1,5 @@
-import type { Answer } from '../../../core/command.ts'
 import { fill, type Language } from '../../../core/language.ts'
+import type { Message } from '../../../core/message.ts'
 import { describeQuestion, learnButtons } from '../cards.ts'
 import type { ChallengeResult } from '../classroom/student.ts'
 import { countChallengeHints, gradeChallenge, points, scoreGoal } from '../grades.ts'
@@ -18,7 +18,7 @@ export interface Challenge {
 /** Writes the goal as Markdown. */
 export const writeGoal = ({ task }: Challenge, language: Language): string => task.goal[language]
 
-export function challengeCard(challenge: Challenge, language: Language): Answer {
+export function challengeCard(challenge: Challenge, language: Language): Message {
   const { lesson, number } = challenge
   const texts = courseTexts[language]
   const paragraphs = [
@@ -42,12 +42,12 @@ export function describeStanding({ result }: Challenge, language: Language): str
   return fill(texts.standing, { used: countChallengeHints(result), best: scoreGoal(result) + points.question })
 }
 
-export function challengeQuestionCard({ number, task }: Challenge, language: Language): Answer {
+export function challengeQuestionCard({ number, task }: Challenge, language: Language): Message {
   const title = courseTexts[language].challenge.goalMet
   return { title, state: 'ok', ...describeQuestion(task.question, `${number} challenge`, language) }
 }
 
-export function gradeCard({ number, result }: Challenge, paragraphs: readonly string[], language: Language): Answer {
+export function gradeCard({ number, result }: Challenge, paragraphs: readonly string[], language: Language): Message {
   const texts = courseTexts[language].challenge
   const grade = gradeChallenge(result)!
   const goalPoints = scoreGoal(result)

@@ -1,7 +1,8 @@
 /** The first part of a lesson: an explanation, steps to follow, and a question that may be answered again. */
-import type { Answer, Plan } from '../../../core/command.ts'
+import type { Plan } from '../../../core/command.ts'
 import { Refused } from '../../../core/errors.ts'
 import { fill, type Language } from '../../../core/language.ts'
+import type { Message } from '../../../core/message.ts'
 import {
   describeQuestion,
   describeSolution,
@@ -57,7 +58,7 @@ export function planLesson(lesson: Lesson, { asker: { identity, language }, serv
     if (!isOpen(student.progress(), lesson, 'guided')) await openPart(student, lesson, 'guided', lesson.guided)
 
     const paragraphs = [writeTopic(lesson, language), writeTask(lesson, language)].map(toCardText)
-    const card: Answer = {
+    const card: Message = {
       title,
       state: 'info',
       text: [...paragraphs, courseTexts[language].whenDone].join('\n\n'),
@@ -94,7 +95,7 @@ function writeTask({ guided: { goal, steps } }: Lesson, language: Language): str
   return [fill(courseTexts[language].goal, { goal: goal[language] }), '', ...items].join('\n')
 }
 
-export function guidedQuestionCard(lesson: Lesson, lessons: readonly Lesson[], language: Language): Answer {
+export function guidedQuestionCard(lesson: Lesson, lessons: readonly Lesson[], language: Language): Message {
   const number = lessonNumber(lesson, lessons)
   const title = fill(courseTexts[language].taskDone, { number })
   return { title, state: 'ok', ...describeQuestion(lesson.guided.question, String(number), language) }
@@ -153,6 +154,7 @@ function reset({ asker: { language }, services }: PartContext): Plan {
     const number = lessonNumber(lesson, student.lessons)
     return {
       title: fill(texts.resetDone, { number }),
+      state: 'ok',
       text: toCardText(writeTask(lesson, language)),
       actions: learnButtons(['check', 'hint', 'start'], language),
       lesson: number,
@@ -189,6 +191,7 @@ export function planGuidedAnswer(
     const nextStep = lesson.drawChallenge ? texts.goOnToChallenge : texts.goOn
     return {
       title: fill(texts.right, { number }),
+      state: 'ok',
       text: [feedback, describeInProxmox(lesson, changes, language), nextStep].filter(Boolean).join('\n\n'),
       actions: learnButtons(listButtonsAfterPassing(lesson), language),
     }
