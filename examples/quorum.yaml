@@ -153,7 +153,7 @@ http:                                       # health, webhooks, one-time links
 
 # How a node that is off is started again: Wake-on-LAN, its BMC by Redfish, or a webhook of your own. docs/guide/drills.md
 # Wake-on-LAN uses only the address that Proxmox has for the node: System → Options.
-# If several clusters have the name, write whose it is: main/pve1.
+# If several clusters have the name, add the cluster: main/pve1.
 power:
   pve1: { mac: bc:24:11:01:02:03 }
   pve2: { mac: bc:24:11:01:02:04, webhook: ${PVE2_POWER_WEBHOOK} }

@@ -24,7 +24,7 @@ const earlyFiles = [
   // These take longest, and would be left to run alone at the end.
   '/commands/examples.test.ts',
   '/proof/proof.long.test.ts',
-  // Its ten bots share one process, which starves beside the tests that build an image or start many processes.
+  // Its ten bots share one process, which starves while other tests build an image or start many processes.
   '/engine/jobs/crash.long.test.ts',
 ]
 

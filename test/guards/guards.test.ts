@@ -23,7 +23,7 @@ const readSources = (folder: string): string[] =>
     .filter((file) => file.endsWith('.ts'))
     .map((file) => read(`${folder}/${file}`))
 
-/** Beside the risky commands themselves, these have the rules and the jobs that change a cluster. */
+/** In addition to the risky commands themselves, these have the rules and the jobs that change a cluster. */
 const changingFolders = [
   'commands/vm/disk',
   'workers',

@@ -292,7 +292,7 @@ interface RecoveringGuest {
   unread?: Reason
 }
 
-/** Returns the guests that were not seen to work on another node in time. HA calls a guest `started` before it has tried. */
+/** Returns the guests that were not confirmed as working on another node in time. HA calls a guest `started` before it has tried. */
 async function waitForRecovery(
   { proxmox, until }: WaitContext,
   node: string,

@@ -90,7 +90,7 @@ export function warnOfCondition(
   return [fill(texts[job.language][key], { name, vmid, status: describeStatus(status, words) })]
 }
 
-/** Waits until these guests have settled, on whichever node, and gives a warning for each that was not seen to work. */
+/** Waits until these guests have settled, on whichever node, and gives a warning for each that is broken or unknown. */
 export async function warnUnlessWorking(context: Context, guests: readonly NamedGuest[]): Promise<string[]> {
   const { proxmox, job, until } = context
   if (guests.length === 0) return []

@@ -98,7 +98,7 @@ export function toAmbiguityError(ambiguity: Ambiguity): Refused {
 export const ownershipErrorsEn = {
   'ambiguous-entry': {
     says: 'The entry {name} under `{section}:` in quorum.yaml names no cluster. It may belong to {others}, so it is not used for {cluster}.',
-    hint: 'Write whose it is, `{otherLine}` or `{line}`, and restart Quorum.',
+    hint: 'Add its cluster, `{otherLine}` or `{line}`, and restart Quorum.',
   },
   'root-unproven': {
     says: 'The root login could not prove that it has reached {service}, so it was not used.',
@@ -109,7 +109,7 @@ export const ownershipErrorsEn = {
 export const ownershipErrorsEs: typeof ownershipErrorsEn = {
   'ambiguous-entry': {
     says: 'La entrada {name} bajo `{section}:` en quorum.yaml no indica su clúster. Puede ser de {others}, así que no se usa para {cluster}.',
-    hint: 'Escribe de cuál es, `{otherLine}` o `{line}`, y reinicia Quorum.',
+    hint: 'Agrega su clúster, `{otherLine}` o `{line}`, y reinicia Quorum.',
   },
   'root-unproven': {
     says: 'La sesión de root no pudo comprobar que llegó a {service}, así que no se usó.',

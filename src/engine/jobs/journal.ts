@@ -8,7 +8,7 @@ export interface Write extends Pick<Intent, 'label' | 'subject'> {
   /** The name under which it is stored: `2/apply#3` is round 3 of the step `apply` in part 2. */
   step: string
   /**
-   * `open`: no answer is stored, or its task was not seen to end, so it may still take effect. `failed`: it has ended with an
+   * `open`: no answer is stored, or the end of its task is unknown, so it may still take effect. `failed`: it has ended with an
    * error, perhaps halfway. `noted`: it was left to somebody else, such as a person with a shell.
    */
   state: 'done' | 'failed' | 'open' | 'noted'

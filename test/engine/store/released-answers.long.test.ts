@@ -59,10 +59,10 @@ describe('a changed card', () => {
 
   test.each<[string, Partial<Message>]>([
     ['state: "ok" is now "info"', { state: 'info' }],
-    ['field Status is gone', { fields: [] }],
+    ['field Status is missing', { fields: [] }],
     ['field Status: "running" is now "up"', { fields: [{ name: 'Status', value: 'up' }] }],
     ['column 1: "Links" is now "Id"', { table: { ...table, columns: ['Name', 'Id', 'Links'] } }],
-    ['row pve1 is gone', { table: { ...table, rows: [] } }],
+    ['row pve1 is missing', { table: { ...table, rows: [] } }],
   ])('is reported: %s', (difference, change) => {
     expect(compareAnswers(card, { ...card, ...change })).toEqual([difference])
   })
@@ -71,6 +71,6 @@ describe('a changed card', () => {
     const withText = withTextForPrograms(card)
     expect(forPeople(withText)).toEqual(card)
     expect(compareAnswers(card, withText)).toEqual([])
-    expect(compareAnswers(withText, card)).toEqual(['key text is gone'])
+    expect(compareAnswers(withText, card)).toEqual(['key text is missing'])
   })
 })

@@ -130,19 +130,22 @@ test.each([60, 300])('the crash of an HA guest %i s after its migration is repor
   expect(listKinds(lab)).toEqual(['guest.moved', 'guest.restarted'])
 })
 
-test.each([0, 20, 70])('a guest that crashes %i s after the incident of its node has died anew', async (seconds) => {
-  const lab = await startLab(wiki)
-  await lab.call('PUT', '/nodes/pve3/qemu/110/config', { onboot: 1 })
-  lab.apply('cutPower', 'pve3')
-  await lab.pass(90)
-  lab.apply('powerOn', 'pve3')
-  await passUntil(lab, () => nodeIncident(lab).state === 'resolved')
-  await lab.pass(seconds)
-  crashGuest(lab.sim, wiki.vmid)
-  await lab.pass(70)
+test.each([0, 20, 70])(
+  'a guest that crashes %i s after the incident of its node gets an incident of its own',
+  async (seconds) => {
+    const lab = await startLab(wiki)
+    await lab.call('PUT', '/nodes/pve3/qemu/110/config', { onboot: 1 })
+    lab.apply('cutPower', 'pve3')
+    await lab.pass(90)
+    lab.apply('powerOn', 'pve3')
+    await passUntil(lab, () => nodeIncident(lab).state === 'resolved')
+    await lab.pass(seconds)
+    crashGuest(lab.sim, wiki.vmid)
+    await lab.pass(70)
 
-  expect(lab.incidents.slice(1)).toMatchObject([{ kind: 'guest.died', state: 'open' }])
-})
+    expect(lab.incidents.slice(1)).toMatchObject([{ kind: 'guest.died', state: 'open' }])
+  },
+)
 
 test('the card of a failed node says that guests are hidden from the token', async () => {
   const lab = await startLab()

@@ -56,7 +56,7 @@ export async function moveGuests(context: MoveContext, moves: readonly MoveFromN
   return failures
 }
 
-/** A warning for each guest that ran before its migration and was not seen to work after it. */
+/** A warning for each guest that ran before its migration and is down or unknown after it. */
 export function warnOfMovedGuests(context: MoveContext, moved: readonly PlannedMove[]): Promise<string[]> {
   const guests = moved.filter(({ running }) => running).map(({ sid, name }) => ({ name, vmid: vmidOfSid(sid) }))
   return warnUnlessWorking(context, guests)

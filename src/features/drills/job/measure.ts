@@ -199,7 +199,7 @@ export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReas
   return recovering.length > 0 ? { code: 'unpredicted', about: recovering.join(', ') } : undefined
 }
 
-/** Whether the node is gone and every guest that moves runs elsewhere, or never will. */
+/** Whether the node is offline and every guest that moves runs elsewhere, or never will. */
 export function hasRecovered(baseline: Baseline, snapshot: Snapshot, lostAt: number | undefined): boolean {
   const { node, predictions, kind } = baseline.impact
   if (lostAt === undefined || (kind !== 'reboot' && snapshot.online.includes(node))) return false

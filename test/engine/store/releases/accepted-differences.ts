@@ -14,7 +14,7 @@ export interface AcceptedDifference {
 /** The oldest first. */
 export const releases = ['d4a7ea5', 'd245b1b', '3ba1838', 'da049b8a']
 
-const asksFirst = /^state: "(?:ok|queued)" is now "waiting"|^key (?:job|incident) is gone/
+const asksFirst = /^state: "(?:ok|queued)" is now "waiting"|^key (?:job|incident) is missing/
 
 export const acceptedDifferences: AcceptedDifference[] = [
   { until: 'da049b8a', commands: ['doctor'], difference: /^cell Result: "has ([^"]+)" is now "has .*\1/ },

@@ -1,6 +1,6 @@
 /**
  * Finds what a program that reads a release's answer would miss in today's. Additions break nothing, and sentences may be
- * reworded, so neither counts. A difference reads like `field Links: "a" is now "b"` or `key text is gone`.
+ * reworded, so neither counts. A difference reads like `field Links: "a" is now "b"` or `key text is missing`.
  */
 import type { Field, Message, Table } from '../../../../src/core/message.ts'
 
@@ -34,7 +34,7 @@ export const compareValue = (what: string, before: string, now: string): string[
   before === now ? [] : [`${what}: "${before}" is now "${now}"`]
 
 const listMissing = (what: string, before: string[], now: string[]): string[] =>
-  before.filter((name) => !now.includes(name)).map((name) => `${what} ${name} is gone`)
+  before.filter((name) => !now.includes(name)).map((name) => `${what} ${name} is missing`)
 
 const listButtons = ({ actions = [] }: Message): string[] => actions.map(({ id }) => id)
 const listFormFields = ({ form }: Message): string[] => form?.fields.map(({ name }) => name) ?? []
@@ -51,7 +51,7 @@ function listKeys(value: unknown): string[] {
 function compareFields(before: Field[], now: Field[]): string[] {
   return before.flatMap(({ name, value }) => {
     const values = now.filter((field) => field.name === name).map((field) => field.value)
-    if (values.length === 0) return [`field ${name} is gone`]
+    if (values.length === 0) return [`field ${name} is missing`]
     return randomFieldPattern.test(name) ? [] : findStableValue(`field ${name}`, value, values)
   })
 }
@@ -68,7 +68,7 @@ function compareTables(before: Table, now: Table): string[] {
     .filter((row) => !isSentence(nameRow(row)))
     .flatMap((row) => {
       const sameRows = now.rows.filter((other) => nameRow(other) === nameRow(row))
-      if (sameRows.length === 0) return [`row ${nameRow(row)} is gone`]
+      if (sameRows.length === 0) return [`row ${nameRow(row)} is missing`]
 
       return row.flatMap((cell, index) =>
         findStableValue(
