@@ -5,6 +5,7 @@ import { publishUpdates } from '../../src/simulator/model/packages.ts'
 import { pasteLine } from '../../src/simulator/paste.ts'
 import { powerOn } from '../../src/simulator/power.ts'
 import { makeHostCertificate, RecordingHost } from '../cluster/nodes/recording-host.ts'
+import { makeShutdownRecord } from '../features/power/shutdown-records.ts'
 import { type Change, type GuardCase, inTurn } from './guard-case.ts'
 
 const remove = 'cluster remove pve3 unplugged:yes'
@@ -31,6 +32,17 @@ const reportPower =
   (state: string): Change =>
   ({ harness }) =>
     Object.assign(harness.drills, { means: () => ({ restore: 'redfish' }), readPower: async () => state })
+
+/** The entry under `power` names no cluster, and another cluster has a node of that name. */
+const addAmbiguousBmc: Change = ({ harness }) => {
+  const ambiguity = { section: 'power', cluster: 'main', rivals: ['test'], restore: 'redfish' }
+  Object.assign(harness.drills, { means: (name: string) => ({ restore: 'person', ambiguity: { ...ambiguity, name } }) })
+}
+
+const recordShutdown: Change = ({ harness }) => {
+  const nodes = [{ name: 'pve3', isCephMonitor: false, commandedAtMs: 1 }]
+  return harness.power.saveShutdown('main', makeShutdownRecord(1, { nodes }))
+}
 
 const freezeHa: Change = async (site) => {
   await site.harness.proxmox.disarmHa('freeze')
@@ -59,6 +71,9 @@ const deadNodeCases: GuardCase[] = [
   { code: 'node-still-answers', line: 'cluster expect', given: inTurn((site) => site.powerOff(2), isolatePve3) },
   { code: 'node-still-powered', line: rescue, given: losePve3, meanwhile: reportPower('on') },
   { code: 'node-still-powered', line: 'cluster expect', given: loseQuorum, meanwhile: reportPower('on') },
+  { code: 'ambiguous-entry', line: rescue, given: losePve3, meanwhile: addAmbiguousBmc },
+  { code: 'ambiguous-entry', line: 'cluster expect', given: loseQuorum, meanwhile: addAmbiguousBmc },
+  { code: 'ambiguous-entry', line: 'cluster start', given: inTurn(losePve3, recordShutdown, addAmbiguousBmc) },
   { code: 'node-returned', line: rescue, given: losePve3, meanwhile: bootPve3 },
   { code: 'votes-changed', line: 'cluster expect', given: loseQuorum, meanwhile: bootPve3 },
   {

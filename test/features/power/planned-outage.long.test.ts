@@ -73,3 +73,13 @@ test('status names a start that is still owed', async () => {
     'The shutdown of 2 Mar, 03:12 UTC is not undone yet: `cluster start`',
   )
 })
+
+test('status says that a cluster which still answers is shutting down, while that job runs', async () => {
+  const record = makeShutdownRecord(atMs)
+  await harness.power.saveShutdown('main', record)
+  const job = { id: record.shown.job, worker: 'cluster-shutdown', title: 'Shut down main' }
+  Object.assign(harness.services.jobs, { list: async () => [job] })
+
+  expect(await harness.say('status')).toMatchObject({ title: 'Cluster main is shutting down', state: 'warning' })
+  expect((await harness.say('estado', 'viewer', 'es')).title).toBe('El clúster main se está apagando')
+})
