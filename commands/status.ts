@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
 import { isCephType, readCeph } from '../src/cluster/ceph/read.ts'
+import { findStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { readVotersOf } from '../src/cluster/ha/voters.ts'
 import { nodeRow } from '../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
@@ -8,7 +9,7 @@ import { isUp } from '../src/core/evidence/node-liveness.ts'
 import { observe } from '../src/core/evidence/observed.ts'
 import { readResources } from '../src/core/guests/find.ts'
 import { fill } from '../src/core/language.ts'
-import type { State } from '../src/core/message.ts'
+import type { Field, State } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
 import { tableOf } from '../src/core/table.ts'
 import { readHealthLine } from '../src/features/health/cards.ts'
@@ -95,6 +96,7 @@ export default defineCommand({
         incidents: 'Incidents',
         guests: '{running} of {count} running',
         guestsUnknown: '{running} of {count} running, {unknownCount} unknown',
+        guestsListed: '{running} of {count} listed as running; those that cannot reach their disks may hang',
         drained: 'Drained',
         shutdown: 'Shutdown',
         notStarted: 'not fully started after its shutdown',
@@ -156,6 +158,8 @@ export default defineCommand({
         incidents: 'Incidentes',
         guests: '{running} de {count} en ejecución',
         guestsUnknown: '{running} de {count} en ejecución, {unknownCount} en estado desconocido',
+        guestsListed:
+          '{running} de {count} en ejecución según Proxmox; los que no llegan a sus discos pueden bloquearse',
         drained: 'Vaciado',
         shutdown: 'Apagado',
         notStarted: 'falta completar el arranque tras su apagado',
@@ -190,7 +194,8 @@ export default defineCommand({
       services.drains.list(cluster),
     ])
     const shutdown = await services.power.readShutdown(cluster)
-    const ceph = storages.some(isCephType) ? summarizeCeph(await readCeph(proxmox, { signal }), asker.language) : []
+    const cephReading = storages.some(isCephType) ? await readCeph(proxmox, { signal }) : undefined
+    const ceph = cephReading ? summarizeCeph(cephReading, asker.language) : []
 
     // The state of what is on such a node is not known. The node's own row says that it is down.
     const downNodes = new Set(nodes.filter((node) => !isUp(node)).map(({ name }) => name))
@@ -232,13 +237,19 @@ export default defineCommand({
     }
 
     const guestCounts = say(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts)
+    const guestsField: Field = { name: labels.guests, value: guestCounts }
+    if (isHidden('guests') && counts.count === 0) guestsField.value = words.say.unknown
+    if (counts.running > 0 && findStorageOutage({ nodes, guests, storages }, cephReading, asker.language)) {
+      guestsField.short = say('guestsListed', counts)
+    }
+
     const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
     return answer({
       title,
       state,
       fields: [
         ...lines.map(toField),
-        { name: labels.guests, value: isHidden('guests') && counts.count === 0 ? words.say.unknown : guestCounts },
+        guestsField,
         ...drained.map(({ node }) => ({ name: say('drained'), value: fill(words.hosts.drained, { node }) })),
       ],
       table: tableOf(

@@ -47,6 +47,8 @@ interface HaStatus {
   ha: HaVerdict
   /** What is wrong beyond the states in the table. */
   faults: HaFault[]
+  /** A guest may then wait for its disk while it is listed as running. */
+  hasStorageOutage: boolean
 }
 
 interface Texts {
@@ -70,6 +72,7 @@ export default defineCommand({
         unused: 'not in use',
         counted: '{running} of {count} guests running',
         countedUnknown: '{running} of {count} guests running, {unknownCount} unknown',
+        countedListed: '{running} of {count} guests listed as running',
         noQuorum: 'no quorum',
         managerSilent: 'the manager does not respond',
         inError: '{count} guests in state "error"',
@@ -101,6 +104,7 @@ export default defineCommand({
         unused: 'sin usar',
         counted: '{running} de {count} guests en ejecución',
         countedUnknown: '{running} de {count} guests en ejecución, {unknownCount} en estado desconocido',
+        countedListed: '{running} de {count} guests en ejecución según Proxmox',
         noQuorum: 'sin quórum',
         managerSilent: 'el gestor no responde',
         inError: '{count} guests en estado «error»',
@@ -192,7 +196,17 @@ async function readStatus(
 
   const quorum = site.entries.find(({ type }) => type === 'quorum')
   const master = site.entries.find(({ type }) => type === 'master')
-  return { site, haGuests, offlineNodes, liveGuests, quorum, master, ha, faults }
+  return {
+    site,
+    haGuests,
+    offlineNodes,
+    liveGuests,
+    quorum,
+    master,
+    ha,
+    faults,
+    hasStorageOutage: outage !== undefined,
+  }
 }
 
 /** A manager whose node has just failed is only called silent once Proxmox does so. */
@@ -242,6 +256,7 @@ function summarize(status: HaStatus, texts: Texts): string {
     count: Math.max(haGuests.length, site.managed.length),
   }
   if (counts.count === 0) parts.push(say('unused'))
+  else if (status.hasStorageOutage) parts.push(say('countedListed', counts))
   else parts.push(say(counts.unknownCount > 0 ? 'countedUnknown' : 'counted', counts))
 
   return parts.join(', ')
@@ -302,10 +317,13 @@ function tabulateGuests(status: HaStatus, texts: Texts): Table {
   const rows = status.haGuests.map((entry) => {
     const { sid = '', node, requestState = '' } = entry
     const name = status.site.guests.find(({ vmid }) => vmid === vmidOfSid(sid))?.name
+    const state = describeGuestState(status, entry, texts)
+    if (status.hasStorageOutage && state.tone === 'good') state.tone = 'unknown'
+
     return [
       name ? `${name} (${sid})` : sid,
       node,
-      describeGuestState(status, entry, texts),
+      state,
       translateState(ha.wanted, requestState),
       findNodeAffinity(affinities, sid)?.name ?? '',
     ]

@@ -126,6 +126,18 @@ const faults: [string, Intercept, Expected][] = [
     },
   ],
   [
+    'a storage that one node has lost',
+    rewriteRows(/cluster\/resources|pve1\/storage$/, (row) =>
+      row.storage === 'vms' && (row.node ?? 'pve1') === 'pve1' ? { ...row, status: 'unknown', active: 0 } : row,
+    ),
+    {
+      status: ['warning', /3 of 3 listed as running/],
+      down: ['warning', /cannot be read on pve1/],
+      'ha status': ['warning', /3 of 3 guests listed as running/],
+      'why web': ['failed', /cannot reach its disk/],
+    },
+  ],
+  [
     'an unread manager',
     failing('manager_status'),
     {
@@ -227,9 +239,9 @@ describe('in a cluster with faults', () => {
     harness.sim.cluster.intercept = (call, carryOut) =>
       call.path.endsWith('ceph/status') ? Promise.reject(fail('got timeout')) : carryOut()
     await expectCards({
-      status: ['failed', /web: start failed.*monitors have no quorum/],
+      status: ['failed', /web: start failed.*monitors have no quorum.*listed as running/],
       down: ['failed', /\(web\) on pve1: start failed.*start their monitors/],
-      'ha status': ['warning', /Ceph is unavailable/],
+      'ha status': ['warning', /Ceph is unavailable, 2 of 3 guests listed as running/],
       'why db': ['failed', /start their monitors/],
       'vm show db': ['warning', /storage unavailable/],
     })
@@ -244,5 +256,11 @@ describe('in a cluster with faults', () => {
     cutNetwork(cluster, cluster.nodes[2]!)
     await cluster.clock.advance(20)
     expect(await say('is files ok?')).toMatchObject({ title: 'VM 102 (files): state unknown', state: 'failed' })
+  })
+
+  test('why promises no restart while the HA service of a possible target is dead', async () => {
+    harness.sim.cluster.intercept = (call, carryOut) =>
+      failing('ceph/status')(call, async () => stale(/^lrm:pve2/)(call, carryOut))
+    await expectCards({ 'why files': ['failed', /may choose pve2/], 'why pve3': ['failed', /may choose pve2/] })
   })
 })

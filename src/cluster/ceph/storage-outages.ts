@@ -47,25 +47,35 @@ export function findCephOutage(reading: CephReading, language: Language): Storag
   return { state: 'failed', summary: texts[language].ceph, cause, action }
 }
 
-/** Looks at the storages for guests' disks on the nodes where one of these guests has a process. Ceph takes one request. */
+/** The storages for guests' disks on the nodes where one of these guests has a process. */
+function listDiskStorages({ nodes, guests, storages }: Resources): Resources['storages'] {
+  const busyNodes = new Set(guests.filter(({ status }) => status !== 'stopped').map(({ node }) => node))
+  const nodeNames = listUpNodes(nodes).filter((name) => busyNodes.has(name))
+  return storages.filter(
+    ({ node, content }) => nodeNames.includes(node) && (content.includes('images') || content.includes('rootdir')),
+  )
+}
+
+/** It takes one request if the guests may use Ceph, and otherwise none. */
 export async function readStorageOutage(
   proxmox: CephReader,
-  { nodes, guests, storages }: Resources,
+  resources: Resources,
   language: Language,
   options: CallOptions,
 ): Promise<StorageOutage | undefined> {
-  const busyNodes = new Set(guests.filter(({ status }) => status !== 'stopped').map(({ node }) => node))
-  const nodeNames = listUpNodes(nodes).filter((name) => busyNodes.has(name))
-  const diskStorages = storages.filter(
-    ({ node, content }) => nodeNames.includes(node) && (content.includes('images') || content.includes('rootdir')),
-  )
+  const ceph = listDiskStorages(resources).some(isCephType) ? await readCeph(proxmox, options) : undefined
+  return findStorageOutage(resources, ceph, language)
+}
 
-  if (diskStorages.some(isCephType)) {
-    const outage = findCephOutage(await readCeph(proxmox, options), language)
-    if (outage) return outage
-  }
+export function findStorageOutage(
+  resources: Resources,
+  ceph: CephReading | undefined,
+  language: Language,
+): StorageOutage | undefined {
+  const cephOutage = ceph && findCephOutage(ceph, language)
+  if (cephOutage) return cephOutage
 
-  const lost = diskStorages.filter(({ status }) => status !== 'available')
+  const lost = listDiskStorages(resources).filter(({ status }) => status !== 'available')
   const [first] = lost
   if (!first) return undefined
 

@@ -1,5 +1,5 @@
 /** Words the faults of HA that Proxmox's list of states does not show, for the cards that sum up a cluster or a node. */
-import { type HaGap, type HaVerdict, hasGap } from '../../core/evidence/ha-protection.ts'
+import { type HaGap, type HaVerdict, hasGap, listDeadLrmNodes } from '../../core/evidence/ha-protection.ts'
 import { describeReason, type Reason } from '../../core/evidence/observed.ts'
 import { type Bilingual, fill, type Language, type Values } from '../../core/language.ts'
 
@@ -59,7 +59,7 @@ export function listHaFaults(ha: HaVerdict, language: Language): HaFault[] {
 
   if (ha.manager.verdict === 'missing') add('no-manager')
 
-  const deadNodes = [...ha.lrms].filter(([, { verdict }]) => verdict === 'dead').map(([node]) => node)
+  const deadNodes = listDeadLrmNodes(ha)
   if (deadNodes.length > 0) add('dead-lrm', { nodes: deadNodes.join(', ') })
 
   const reason = findUnknownReason(ha)

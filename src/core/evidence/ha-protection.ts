@@ -106,6 +106,9 @@ export function judgeHa(entries: readonly Entry[], absentNodes: readonly string[
 export const protectionOf = ({ guests }: HaVerdict, sid: string): Protection =>
   guests.get(sid) ?? { verdict: 'unmanaged' }
 
+export const listDeadLrmNodes = ({ lrms }: HaVerdict): string[] =>
+  [...lrms].filter(([, { verdict }]) => verdict === 'dead').map(([node]) => node)
+
 export const hasGap = (protection: Protection | undefined, gap: HaGap): boolean =>
   protection?.verdict === 'unprotected' && protection.gap === gap
 
@@ -126,6 +129,10 @@ export function judgeManager(entries: readonly Entry[], absentNodes: readonly st
   const areAllQueued = entries.every((entry) => !isManaged(entry) || entry.state === 'queued')
   return { verdict: areAllQueued ? 'missing' : 'silent' }
 }
+
+/** Whether the manager's status is current. Unlike its verdict, this does not depend on whether HA has guests. */
+export const isManagerReporting = (entries: readonly Entry[] = []): boolean =>
+  entries.some((entry) => entry.type === 'master' && ['active', 'idle'].includes(readWord(entry)))
 
 export function judgeLrm(entry: Entry): LrmVerdict {
   const word = readWord(entry)

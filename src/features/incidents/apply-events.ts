@@ -7,7 +7,7 @@ import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
 import { type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { Window } from './oncall/oncall.ts'
-import { beginsOutage, findHaGap, followsGuests, updateOutage } from './outage.ts'
+import { beginsOutage, findHaObstacles, followsGuests, updateOutage } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { isWorse, type Severities, withSeverity } from './severity.ts'
 import { type AppendOptions, append, later, mostOwnLines, msBetween } from './timeline.ts'
@@ -85,8 +85,8 @@ function applyEvent(
 
   if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, all)
   if (followsGuests(incident)) {
-    const haGap = findHaGap(all.filter(({ state }) => state !== 'resolved'))
-    incident = { ...incident, manualPowerNodes: context.manualPowerNodes, haGap }
+    const obstacles = findHaObstacles(all.filter(({ state }) => state !== 'resolved'))
+    incident = { ...incident, manualPowerNodes: context.manualPowerNodes, ...obstacles }
   }
   if (followsGuests(incident) && context.hiddenGuests) incident = { ...incident, hiddenGuests: context.hiddenGuests }
   incidents.set(incident.id, updateOutage(incident, context, event.at))

@@ -14,7 +14,7 @@ import { type Diagnose, diagnoseIncidents, listUndiagnosed } from './faults/reco
 import type { CommittedEvents, IncidentStore, ReadPosition } from './incident-store.ts'
 import { type Incident, isActive } from './incidents.ts'
 import type { Window } from './oncall/oncall.ts'
-import { findCephOutage, findHaGap } from './outage.ts'
+import { findCephOutage, findHaObstacles } from './outage.ts'
 import { needsGuests, type Observation, refreshIncident } from './refresh-incident.ts'
 import { separateExpected } from './separate-expected.ts'
 import type { Severities } from './severity.ts'
@@ -270,7 +270,7 @@ export class IncidentUpdater {
     const errors: unknown[] = []
     const keepError = (error: unknown): void => void errors.push(error)
     if (open.length > 0) {
-      const obstacles = { cephOutage: findCephOutage(open), haGap: findHaGap(open) }
+      const obstacles = { cephOutage: findCephOutage(open), ...findHaObstacles(open) }
       const observation = { ...(await this.#observe(open)), ...obstacles, windows: await windows() }
       for (const incident of open) await this.#refreshOne(incident, observation).catch(keepError)
     }

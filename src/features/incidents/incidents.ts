@@ -167,6 +167,8 @@ export interface Incident {
   hiddenGuests?: Reason
   /** Why HA restarts nothing now, according to this or another open incident. */
   haGap?: 'disarmed' | 'no-manager' | undefined
+  /** The nodes whose HA service does not work, according to the open incidents. */
+  deadLrmNodes?: string[] | undefined
   outage?: Outage
   /** The event that says that Ceph serves no data now. It may belong to another incident. */
   cephOutage?: IncidentEvent | undefined

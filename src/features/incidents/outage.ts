@@ -33,7 +33,14 @@ export function findCephOutage(incidents: readonly Incident[]): IncidentEvent | 
 export const cephOutageOf = (incident: Incident): IncidentEvent | undefined =>
   findCephOutage([incident]) ?? incident.cephOutage
 
-export function findHaGap(incidents: readonly Incident[]): Incident['haGap'] {
+/** What the open incidents know against a recovery by HA. */
+export function findHaObstacles(incidents: readonly Incident[]): Pick<Incident, 'haGap' | 'deadLrmNodes'> {
+  const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
+  const nodes = problems.filter(({ kind }) => kind === 'lrm.dead').map(({ key }) => key.slice('lrm '.length))
+  return { haGap: findHaGap(incidents), deadLrmNodes: nodes.length > 0 ? nodes.sort() : undefined }
+}
+
+function findHaGap(incidents: readonly Incident[]): Incident['haGap'] {
   if (incidents.some((incident) => hasProblem(incident, 'ha'))) return 'disarmed'
   return incidents.some((incident) => hasProblem(incident, 'master')) ? 'no-manager' : undefined
 }

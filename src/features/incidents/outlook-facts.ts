@@ -4,7 +4,7 @@ import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/forecast.ts'
 import { type Intake, judgeIntake } from '../../cluster/ha/receiving-nodes.ts'
 import { type GuestCondition, judgeGuest } from '../../core/evidence/guest-condition.ts'
-import { type HaVerdict, protectionOf } from '../../core/evidence/ha-protection.ts'
+import { type HaVerdict, listDeadLrmNodes, protectionOf } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { Incident } from './incidents.ts'
 import { isOutage } from './outage.ts'
@@ -85,9 +85,11 @@ function findHaState({ managed, entries }: HaSite, sid: string): string | undefi
   return state === 'stopped' ? 'request_start' : state
 }
 
-/** Whether HA is disarmed, and whether the cluster has quorum. */
-export function outlookCluster({ entries }: HaSite): Pick<OutlookFacts, 'hasQuorum' | 'isHaDisarmed'> {
+/** What keeps HA from recovering guests, whichever node they are on. */
+export function outlookCluster(site: HaSite): Pick<OutlookFacts, 'hasQuorum' | 'isHaDisarmed' | 'deadLrmNodes'> {
+  const { entries } = site
   return {
+    deadLrmNodes: listDeadLrmNodes(judgeSite(site)),
     hasQuorum: entries.every(({ type, quorate }) => type !== 'quorum' || quorate !== false),
     isHaDisarmed: entries.some(({ armedState }) => armedState?.startsWith('disarm')),
   }

@@ -11,7 +11,7 @@ import type { ClusterReading } from './read-cluster.ts'
 import { later, msBetween, raiseVersion } from './timeline.ts'
 
 /** What is known of the cluster besides its events. */
-export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'cephOutage' | 'haGap'> {
+export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'cephOutage' | 'haGap' | 'deadLrmNodes'> {
   /** Milliseconds, the clock of incidents. */
   now: number
   /** ISO 8601: since when no node with quorum answers. Not set while one does, or while it is too early to say. */
@@ -31,10 +31,13 @@ export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'ce
 export function refreshIncident(incident: Incident, observation: Observation): Incident {
   if (incident.state === 'resolved') return incident
 
-  const { now, staleSince, seenAt, isUnseen, cephOutage, haGap, windows = [] } = observation
+  const { now, staleSince, seenAt, isUnseen, cephOutage, haGap, deadLrmNodes, windows = [] } = observation
   let next = markStale(expireAcknowledgement(incident, now), staleSince)
-  const haveObstaclesChanged = next.cephOutage?.key !== cephOutage?.key || next.haGap !== haGap
-  if (followsGuests(next) && haveObstaclesChanged) next = { ...next, cephOutage, haGap }
+  const haveObstaclesChanged =
+    next.cephOutage?.key !== cephOutage?.key ||
+    next.haGap !== haGap ||
+    next.deadLrmNodes?.join() !== deadLrmNodes?.join()
+  if (followsGuests(next) && haveObstaclesChanged) next = { ...next, cephOutage, haGap, deadLrmNodes }
 
   if (seenAt !== undefined) {
     const at = later(seenAt, next.lastAt)

@@ -1,7 +1,7 @@
 /** Follows Proxmox's HA manager from one poll to the next. The master is the node on which it is active. */
-import { judgeManager } from '../../core/evidence/ha-protection.ts'
+import { isManagerReporting, judgeManager } from '../../core/evidence/ha-protection.ts'
 import type { EventCollector } from './event-collector.ts'
-import { type ClusterSnapshot, isMasterWorking } from './snapshot.ts'
+import type { ClusterSnapshot } from './snapshot.ts'
 import type { ManagerState, WatchState } from './state.ts'
 
 /** Answers that are older than a previous one are ignored for this long. After that, a clock must have been set back. */
@@ -27,11 +27,12 @@ export function compareManager(
   }
   checkMasterAlive(ha, snapshot, collector)
 
-  // The same node can become master again, which ends the problem just as a successor does.
+  // The problem also ends without a successor: the same node becomes master again, or HA has no guests left.
   const hasSuccessor = before.ha.master !== undefined && ha.master !== before.ha.master
   const isRevived = before.ha.isDeadReported && !ha.isDeadReported && !hasSuccessor
-  if (isRevived && isMasterWorking(snapshot)) {
-    collector.report('master.back', '', { node: ha.master }, collector.managerTime)
+  if (isRevived) {
+    const details = isManagerReporting(snapshot.ha) ? { node: ha.master } : { cause: 'no-guests' }
+    collector.report('master.back', '', details, collector.managerTime)
   }
 
   const isUnchanged = JSON.stringify(ha) === JSON.stringify(before.ha)
@@ -68,7 +69,7 @@ function compareMaster(ha: ManagerState, snapshot: ClusterSnapshot, collector: E
     collector.report('master.changed', '', { node: master, from: ha.master, to: master }, collector.managerTime)
   }
   // A master that is already dead in the first snapshot is not remembered, so its successor is no change.
-  if (ha.master !== undefined || isMasterWorking(snapshot)) ha.master = master
+  if (ha.master !== undefined || isManagerReporting(snapshot.ha)) ha.master = master
 }
 
 function compareArming(ha: ManagerState, snapshot: ClusterSnapshot, collector: EventCollector): void {

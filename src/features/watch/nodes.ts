@@ -1,10 +1,10 @@
 import type { EventKind } from '../../core/cluster-events.ts'
-import { judgeLrm } from '../../core/evidence/ha-protection.ts'
+import { isManagerReporting, judgeLrm } from '../../core/evidence/ha-protection.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { foundCause, foundFaultAfterMs } from './found-faults.ts'
-import { type ClusterSnapshot, isMasterWorking } from './snapshot.ts'
+import type { ClusterSnapshot } from './snapshot.ts'
 import type { NodeState, WatchState } from './state.ts'
 
 /** The LRM is the HA service on each node. These are its modes on a node that was shut down, rebooted or put into maintenance on request. */
@@ -72,7 +72,7 @@ function firstState(
   snapshot: ClusterSnapshot,
 ): NodeState {
   // HA misses only nodes that were online before, unless the whole cluster is just starting.
-  const isMissing = isMasterWorking(snapshot) && haState !== undefined && haState !== 'online'
+  const isMissing = isManagerReporting(snapshot.ha) && haState !== undefined && haState !== 'online'
   return { isOnline, wasOnline: isOnline || isMissing, since: snapshot.watchedMs }
 }
 

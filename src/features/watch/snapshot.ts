@@ -79,7 +79,3 @@ export function isQuorate(snapshot: ClusterSnapshot): boolean | undefined {
   ].filter((answer) => answer !== undefined)
   return answers.length === 0 ? undefined : answers.every(Boolean)
 }
-
-/** Whether an HA manager (master) is active or idle, so neither dead nor with a wrong clock. */
-export const isMasterWorking = (snapshot: ClusterSnapshot): boolean =>
-  /\((active|idle)\b/.test(snapshot.ha?.find(({ type }) => type === 'master')?.status ?? '')

@@ -167,14 +167,48 @@ test('an unfamiliar HA state opens an incident that shows the word', async () =>
   expect(lab.card().title).toBe('VM 102 (files) is in HA state "made-up"')
 })
 
-test('without an HA manager, the card of a failed node promises no restart', async () => {
-  const lab = await startLab(files)
+async function loseManager(...guests: LabGuest[]): Promise<OutageLab> {
+  const lab = await startLab(...guests)
   const { haStatus } = lab.proxmox
   lab.proxmox.haStatus = async (options) => (await haStatus(options)).filter(({ type }) => type !== 'master')
   await lab.pass(160)
   expect(lab.card().title).toBe('HA has guests in main, but no manager')
+  return lab
+}
 
+test('without an HA manager, the card of a failed node promises no restart', async () => {
+  const lab = await loseManager(files, wiki)
   lab.apply('cutPower', 'pve3')
   await lab.pass(20)
-  expect(lab.card(nodeIncident(lab)).fields?.[0]?.value).toContain('manager')
+
+  const forecast = lab.card(nodeIncident(lab)).fields?.[0]?.value
+  expect(forecast).toContain('HA has no working manager, so it does not start or recover files.')
+  expect(forecast).toContain('wiki is not managed by HA')
+})
+
+test('the incident of a missing HA manager ends when HA has no guests left', async () => {
+  const lab = await loseManager(files)
+  await lab.call('DELETE', '/cluster/ha/resources/vm:102', {})
+  await passUntil(lab, () => lab.incidents[0]!.state === 'resolved')
+  expect(lab.events.filter(({ kind }) => kind === 'master.back')).toMatchObject([{ cause: 'no-guests' }])
+})
+
+test('the card of a failed node promises no restart while the HA service of another node is dead', async () => {
+  const lab = await startLab(files)
+  const { haStatus } = lab.proxmox
+  lab.proxmox.haStatus = async (options) =>
+    (await haStatus(options)).map((entry) =>
+      entry.type === 'lrm' && entry.node === 'pve2' ? { ...entry, status: 'pve2 (old timestamp - dead?, Sun)' } : entry,
+    )
+  await passUntil(lab, () => listKinds(lab).includes('lrm.dead'))
+  lab.apply('cutPower', 'pve3')
+  await lab.pass(20)
+
+  const readForecast = () => lab.card(nodeIncident(lab)).fields?.[0]?.value
+  expect(readForecast()).toMatch(/^HA tries to restart files.* It may choose pve2/)
+  expect(readAction(lab)).toContain('pve-ha-lrm on pve2')
+
+  lab.proxmox.haStatus = haStatus
+  await lab.pass(30)
+  expect(readForecast()).not.toContain('pve2')
 })

@@ -47,6 +47,8 @@ export interface OutlookFacts {
   hasQuorum: boolean
   /** HA was disarmed: it restarts nothing. */
   isHaDisarmed?: boolean
+  /** The online nodes whose HA service does not work. The manager still sends guests there, and nothing starts them. */
+  deadLrmNodes?: readonly string[] | undefined
   /** Why a problem may have gone unseen. */
   unread?: Reason | undefined
   /** The nodes that `node wake` cannot power on. */
@@ -79,6 +81,9 @@ export interface ForecastGroup {
 
 /** HA states of guests that are stopped because somebody wants that. */
 const stoppedOnRequest = new Set(['stopped', 'disabled', 'request_stop', 'stopping'])
+
+export const isManagedState = (haState: string | undefined): haState is string =>
+  haState !== undefined && haState !== 'ignored'
 
 /** Whether the guest should be running and is not. */
 export function isDown({ running, haState }: OutlookGuest, node: OutlookNode): boolean {
@@ -121,7 +126,8 @@ function findHaFault({ protection }: OutlookGuest): Forecast | undefined {
 }
 
 /** A guest has no forecast if it works, is stopped on request, or waits for quorum as everything does. */
-function findForecast(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: OutlookFacts): Forecast | undefined {
+function findForecast(guest: OutlookGuest, facts: OutlookFacts): Forecast | undefined {
+  const { node, hasQuorum, isHaDisarmed, deadLrmNodes = [] } = facts
   const { haState } = guest
   const isOnline = node.state === 'online'
 
@@ -132,13 +138,14 @@ function findForecast(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: Ou
   if (fault !== undefined) return fault
 
   if (!isDown(guest, node)) return undefined
-  if (haState === undefined || haState === 'ignored') return isOnline ? 'needsStart' : 'needsNode'
+  if (!isManagedState(haState)) return isOnline ? 'needsStart' : 'needsNode'
 
   if (!hasQuorum) return undefined
   if (isHaDisarmed) return 'disarmed'
   if (haState === 'freeze') return isOnline ? 'unfreezes' : 'frozen'
 
   if (isOnline) {
+    if (deadLrmNodes.includes(node.name)) return 'deadLrm'
     // With `ha-rebalance-on-start`, HA chooses the node of a requested start again.
     if (haState.startsWith('request_start')) return 'startsOnRequest'
     return node.isBack ? 'startsAfterFailure' : 'starts'
@@ -148,6 +155,7 @@ function findForecast(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: Ou
   if (haState === 'recovery') return 'noTarget'
   if (guest.isTied) return 'tied'
   if (secondsToRecovery(node).to === 0) return 'overdue'
+  if (deadLrmNodes.some((name) => name !== node.name)) return 'deadTarget'
   return guest.isStartUnverified ? 'mayRestart' : 'restarts'
 }
 

@@ -59,6 +59,7 @@ export const outlookEn = {
     booting: 'The start of {guests} has not finished.',
     noManager: 'HA has no working manager, so it does not start or recover {guests}.',
     deadLrm: 'The HA service of {node} does not work, so HA cannot start {guests} there.',
+    deadTarget: 'HA tries to restart {guests} {when}. It may choose {dead}, where its service does not work.',
     haUnknown: 'What HA does for {guests} is unknown.',
     unfreezes: 'HA starts {guests} on {node} when its HA services have restarted, within 2 minutes.',
   },
@@ -81,6 +82,7 @@ export const outlookEn = {
     booting: 'Ask again in a minute.',
     noManager: 'If no manager is active in 2 minutes, check the services pve-ha-crm and watchdog-mux on the nodes.',
     deadLrm: 'Check the service pve-ha-lrm on {node}.',
+    deadTarget: 'Check the service pve-ha-lrm on {dead}.',
     haUnknown: 'Check the state of HA.',
     noTarget: 'If {node} stays offline, change the HA rules of {guests}.',
     maintenance:
@@ -147,6 +149,7 @@ export const outlookEs: Same<typeof outlookEn> = {
     booting: 'El inicio de {guests} no ha terminado.',
     noManager: 'HA no tiene un gestor que funcione, así que no inicia ni recupera {guests}.',
     deadLrm: 'El servicio de HA de {node} no funciona, así que HA no puede iniciar {guests} ahí.',
+    deadTarget: 'HA intenta reiniciar {guests} {when}. Puede elegir {dead}, donde su servicio no funciona.',
     haUnknown: 'No se sabe qué hará HA con {guests}.',
     unfreezes: 'HA inicia {guests} en {node} cuando se reinicien los servicios de HA del nodo, en menos de 2 minutos.',
   },
@@ -168,6 +171,7 @@ export const outlookEs: Same<typeof outlookEn> = {
     booting: 'Pregunta otra vez en un minuto.',
     noManager: 'Si no hay un gestor activo en 2 minutos, revisa los servicios pve-ha-crm y watchdog-mux en los nodos.',
     deadLrm: 'Revisa el servicio pve-ha-lrm en {node}.',
+    deadTarget: 'Revisa el servicio pve-ha-lrm en {dead}.',
     haUnknown: 'Revisa el estado de HA.',
     noTarget: 'Si {node} no vuelve, cambia las reglas de HA de {guests}.',
     maintenance:

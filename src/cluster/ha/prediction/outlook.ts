@@ -53,7 +53,7 @@ export function describeOutlook(facts: OutlookFacts, reader: Reader): Outlook {
   }
 
   for (const group of groups) {
-    const { sentence, action } = describeGroup(group, node, reader)
+    const { sentence, action } = describeGroup(group, facts, reader)
     nextSentences.push(sentence)
     if (action !== undefined) advice.actions.push(action)
     advice.commands.push(...listCommands(group, node))
@@ -94,12 +94,14 @@ function describeDownGuests({ node, guests }: OutlookFacts, reader: Reader): str
   return fill(isSingle ? texts.down : texts.downMany, values)
 }
 
-function describeGroup({ forecast, target, guests }: ForecastGroup, node: OutlookNode, reader: Reader) {
+function describeGroup({ forecast, target, guests }: ForecastGroup, facts: OutlookFacts, reader: Reader) {
+  const { node, deadLrmNodes = [] } = facts
   const texts = reader.words.ha.outlook
   const values: Values = {
     guests: listNames(guests, reader),
     node: node.name,
     target: target ?? texts.anotherNode,
+    dead: deadLrmNodes.filter((name) => name !== node.name).join(', '),
     when: describeWait(secondsToRecovery(node), reader.words),
   }
 
@@ -130,6 +132,7 @@ const commandsByForecast: Partial<Record<Forecast, string[]>> = {
   ioError: ['why {vmid}'],
   noManager: ['ha status'],
   deadLrm: ['ha status'],
+  deadTarget: ['ha status'],
   haUnknown: ['ha status'],
   overdue: ['ha status', 'node wake {node}'],
 }

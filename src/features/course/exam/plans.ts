@@ -39,7 +39,7 @@ export function planStart({ asker: { identity, language }, services }: PartConte
     async act() {
       await services.preferences.setLanguage(identity, language)
       await startExam(student, newSeed())
-      return { state: 'ok', ...examCard(student.progress(), language) }
+      return examCard(student.progress(), language)
     },
   })
 }

@@ -148,6 +148,7 @@ function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, 
   const { more } = incidents
   if (cause === 'unfamiliar') return kind === 'guest.stuck' ? more.unfamiliarGuest : more.unfamiliarService
   if (kind === 'master.dead' && event.node === undefined) return more.noManager
+  if (kind === 'master.back' && cause === 'no-guests') return more.managerUnneeded
   if (kind === 'node.lost' && planned) return more.plannedLost
   if (kind === 'backup.failed' && guest === undefined) return more.backupJob
   if (kind === 'cluster.unseen' && cause !== undefined) return more.unread

@@ -1,5 +1,5 @@
 /** Writes the outlook on the card of an open incident: what is broken, what happens next, and what people should do. */
-import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
+import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook } from '../../../cluster/ha/prediction/outlook.ts'
 import { fill } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
@@ -109,7 +109,7 @@ function describeNodes(
   incident: Incident,
   reader: Reader,
 ) {
-  const { haGap, manualPowerNodes } = incident
+  const { haGap, deadLrmNodes, manualPowerNodes } = incident
   const protection = haGap && ({ verdict: 'unprotected', gap: haGap } as const)
   const nodeNames = new Set([...offline.map(({ name }) => name), ...waiting.map(lastKnownNode)])
 
@@ -118,9 +118,13 @@ function describeNodes(
     const node: OutlookNode = offlineNode ?? { name, state: 'online', isBack: true }
     const guests = waiting
       .filter((guest) => lastKnownNode(guest) === name)
-      .map((guest) => ({ ...guest, running: false, protection }))
+      .map((guest) => ({
+        ...guest,
+        running: false,
+        protection: isManagedState(guest.haState) ? protection : undefined,
+      }))
     return describeOutlook(
-      { node, guests, hasQuorum: true, isHaDisarmed: haGap === 'disarmed', manualPowerNodes },
+      { node, guests, hasQuorum: true, isHaDisarmed: haGap === 'disarmed', deadLrmNodes, manualPowerNodes },
       reader,
     )
   })
