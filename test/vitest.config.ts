@@ -68,7 +68,16 @@ export default defineConfig({
         },
       },
       // Each has a process of its own: the SDKs keep state in it, and some tests count what is left unhandled there.
-      { extends: true, test: { name: 'long', include: [long], globalSetup: 'test/fixtures/build-program.ts' } },
+      {
+        extends: true,
+        test: {
+          name: 'long',
+          include: [long],
+          globalSetup: 'test/fixtures/build-program.ts',
+          // A test that tries hundreds of combinations takes minutes when it shares the processor.
+          testTimeout: 600_000,
+        },
+      },
     ],
   },
 })

@@ -8,11 +8,8 @@ const listed = await Promise.all(
   scenarios.map(async (scenario) => ({ ...scenario, names: await scenario.cases({ short: true }) })),
 )
 
-/** A case computes hundreds of trials, so it takes several times as long when other files share the processor. */
-const caseTimeoutMs = 600_000
-
 describe.each(listed.filter(({ names }) => names.length > 0))('$name: $what', ({ names, run }) => {
-  test.for([...names])('holds for %s', { timeout: caseTimeoutMs }, async (name) => {
+  test.for([...names])('holds for %s', async (name) => {
     const { points, failures } = await run(name)
     expect(failures).toEqual([])
     expect(points).toBeGreaterThan(0)
