@@ -109,6 +109,7 @@ const rooms: Record<string, string[]> = {
     'src/cluster/nodes/membership/start-join',
   ],
   'commands/status': ['src/features/health/status-lines'],
+  'commands/vm/show': ['src/cluster/guests/config-fields'],
   'commands/vm/set': ['src/cluster/guests/settings', 'src/cluster/guests/config/start-order'],
   'workers/nodes/node-power': ['src/cluster/ceph/loss'],
   'commands/node/reboot': ['src/cluster/ceph/loss'],
