@@ -4,6 +4,7 @@ import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { readHaPlace } from '../../src/cluster/ha/place.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { bestEffort, known } from '../../src/core/evidence/observed.ts'
+import { hasFailed } from '../../src/core/evidence/task-exit.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -172,5 +173,4 @@ async function readMigrations(proxmox: ProxmoxWriterPort, guest: number, since: 
     .sort((a, b) => a.starttime - b.starttime)
 }
 
-const findTaskError = (task: Task | undefined): string | undefined =>
-  task?.exit === 'OK' || task?.exit?.startsWith('WARNINGS') ? undefined : task?.exit
+const findTaskError = (task: Task | undefined): string | undefined => (task && hasFailed(task) ? task.exit : undefined)

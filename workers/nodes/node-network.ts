@@ -10,6 +10,7 @@ import {
 import { readNodeState } from '../../src/cluster/nodes/node-state.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { bestEffort, describeReason, known, observe } from '../../src/core/evidence/observed.ts'
+import { hasFailed } from '../../src/core/evidence/task-exit.ts'
 import { membershipChanges } from '../../src/core/expected.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
@@ -174,7 +175,7 @@ async function checkBackInCluster(
 ): Promise<true | undefined> {
   const task = await bestEffort(proxmox.task(upid), 'a silent node is not back')
   if (task?.exit === undefined) return undefined
-  if (!/^(?:OK|WARNINGS)/.test(task.exit)) {
+  if (hasFailed(task)) {
     throw new Refused('task-failed', { type: 'srvreload' }, { raw: await readTaskError(proxmox, upid, task.exit) })
   }
 

@@ -10,7 +10,6 @@ const maxTaskCount = 10_000
 
 export const isStartTask = ({ type }: Task): boolean => /^(?:qm|vz)start$/.test(type)
 export const isStopTask = ({ type }: Task): boolean => /^(?:qm|vz)(?:shutdown|stop)$/.test(type)
-export const hasSucceeded = ({ exit = '' }: Task): boolean => /^(?:OK|WARNINGS)/.test(exit)
 
 /** A guest with a process need not work. See `readConditions`. */
 export const hasProcess = (guest: Pick<Guest, 'status'> | undefined): boolean =>
@@ -49,9 +48,6 @@ export async function readConditions(proxmox: Proxmox, vmids: readonly number[])
   const marked = markOpenStarts(guests, await proxmox.clusterTasks())
   return new Map(marked.map((guest) => [guest.vmid, { ...guest, condition: judgeGuest(guest) }]))
 }
-
-/** These conditions end by themselves, so a verdict waits for them. */
-export const isChanging = ({ condition }: JudgedGuest): boolean => condition === 'starting' || condition === 'busy'
 
 /** The tasks of a node since a time on its clock, oldest first. */
 export async function readTasks(proxmox: Proxmox, node: string, sinceSeconds: number): Promise<Task[]> {

@@ -1,9 +1,10 @@
 /** A node that boots starts all of its guests with `onboot`, also those that were off on purpose. They are shut down again. */
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest, GuestRef, Proxmox, Task } from '../../proxmox/port.ts'
 import { parseConfig } from '../guests/config/parse.ts'
-import { hasProcess, hasSucceeded, isStartTask, readGuests, readTasks } from '../guests/guest-states.ts'
+import { hasProcess, isStartTask, readGuests, readTasks } from '../guests/guest-states.ts'
 
 /** What the job that has caused the boot contributes. */
 export interface BootUndo {

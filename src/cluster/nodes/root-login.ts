@@ -1,6 +1,7 @@
 /** Logs in as root@pam, for the calls that Proxmox does not allow to an API token. */
 import { Refused } from '../../core/errors.ts'
 import { bestEffort } from '../../core/evidence/observed.ts'
+import { hasFailed } from '../../core/evidence/task-exit.ts'
 import { fill, type Values } from '../../core/language.ts'
 import type { ProxmoxRootPort, Words } from '../../core/ports.ts'
 import type { Secret } from '../../core/secret.ts'
@@ -45,11 +46,8 @@ export async function logInAsRoot(
   }
 }
 
-export const isSuccess = (exit: string): boolean => exit === 'OK' || exit.startsWith('WARNINGS')
-
 /** The error of a Proxmox task. Undefined while it runs, after success, or when it cannot be read. */
 export async function readFailure(client: Pick<RootClient, 'task'>, upid: string): Promise<string | undefined> {
   const task = await bestEffort(client.task(upid, { timeoutMs: 2500 }), 'callers prove success by the cluster itself')
-  const exit = task?.exit
-  return exit === undefined || isSuccess(exit) ? undefined : exit
+  return task && hasFailed(task) ? task.exit : undefined
 }

@@ -6,6 +6,7 @@
  * tells the truth. So a guest works only if its word is `running` and nothing else that was read speaks against it.
  */
 import type { Liveness } from './node-liveness.ts'
+import { hasSucceeded } from './task-exit.ts'
 
 export type GuestCondition =
   | 'works'
@@ -108,7 +109,7 @@ export function findOpenStarts<T extends TaskFacts>(tasks: readonly T[]): T[] {
     const key = `${task.node}/${task.id}`
     if (task.starttime > (newestStarts.get(key)?.starttime ?? 0)) newestStarts.set(key, task)
   }
-  return [...newestStarts.values()].filter(({ exit = '' }) => !/^(?:OK|WARNINGS)/.test(exit))
+  return [...newestStarts.values()].filter((task) => !hasSucceeded(task))
 }
 
 /** Sets `openStart` on copies of the guests whose newest start task still runs or has failed. The others are not copied. */

@@ -1,6 +1,7 @@
 import { markOpenStarts } from '../evidence/guest-condition.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
 import { observe } from '../evidence/observed.ts'
+import { hasFailed } from '../evidence/task-exit.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import { readFromNodes } from './find.ts'
 
@@ -64,8 +65,6 @@ function findDoubtfulGuests({ guests, nodes }: Resources, tasks: readonly Task[]
     return task !== undefined && online.has(guest.node) && isStopped(guest) !== stoppingTask.test(task.type)
   })
 }
-
-const hasFailed = ({ exit }: Task): boolean => exit !== undefined && !/^(?:OK|WARNINGS)/.test(exit)
 
 /** The VMs on online nodes whose listed state is not what their last pause or resume leads to. */
 function findDoubtfulPauses({ guests, nodes }: Resources, tasks: readonly Task[]): Guest[] {

@@ -4,6 +4,7 @@
  */
 import { hasLeftCluster, isUp } from '../evidence/node-liveness.ts'
 import { bestEffort } from '../evidence/observed.ts'
+import { hasSucceeded } from '../evidence/task-exit.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
@@ -20,8 +21,6 @@ const taskLimit = 10_000
 /** A node that has just failed is still listed as online, and must not hold up a click. */
 const otherNodeTimeoutMs = 3000
 const restoreLogLineCount = 100
-
-const hasSucceeded = ({ exit = '' }: Task): boolean => exit === 'OK' || exit.startsWith('WARNINGS')
 
 /** The events of each of these VMIDs, oldest first, with one request per online node. */
 export async function readVmidEvents(

@@ -8,13 +8,13 @@
  */
 import { Unavailable } from '../../core/errors.ts'
 import { observe, quote, reasonTexts } from '../../core/evidence/observed.ts'
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { fill } from '../../core/language.ts'
 import { jobIdOf } from '../../core/orders/order.ts'
 import type { Words } from '../../core/ports.ts'
 import { inRound, type Leftover, type RunContext, type WorkerWords } from '../../core/worker.ts'
 import { isJournalComplete, listWrites, type Write } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
-import { hasSucceeded } from './run-tasks.ts'
 import type { JobRecord } from './runs.ts'
 
 interface EndedRun extends RunOptions, Pick<RunContext<unknown, WorkerWords>, 'job' | 'say'> {
@@ -89,7 +89,7 @@ async function withTaskEnds(writes: Write[], { exitsByUpid, proxmox }: EndedRun)
   return writes.map((write) => {
     const exit = exits.get(write.upid)
     if (exit === undefined) return write
-    return { ...write, state: hasSucceeded(exit) ? 'done' : 'failed' }
+    return { ...write, state: hasSucceeded({ exit }) ? 'done' : 'failed' }
   })
 }
 

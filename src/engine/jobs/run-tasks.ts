@@ -1,4 +1,5 @@
 import { LostJob, Refused } from '../../core/errors.ts'
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { TaskEnd } from '../../core/worker.ts'
 import { readTaskError } from '../../proxmox/tasks/task-error.ts'
@@ -15,8 +16,6 @@ interface Options extends RunOptions {
 
 /** How long a stopped task may take to end. */
 const stopTimeoutMs = 60_000
-
-export const hasSucceeded = (exit: string): boolean => exit === 'OK' || exit.startsWith('WARNINGS')
 
 /** The Proxmox tasks of one run: follows them on the card, keeps their warnings, and stops them. */
 export class RunTasks {
@@ -42,7 +41,7 @@ export class RunTasks {
     if (exit === undefined) throw new Refused('task-vanished', { upid })
 
     this.exitsByUpid.set(upid, exit)
-    if (!hasSucceeded(exit)) throw await this.#explainFailure(upid, exit)
+    if (!hasSucceeded({ exit })) throw await this.#explainFailure(upid, exit)
 
     const warnings = await readTaskWarnings(proxmox(), { ...end, exit })
     this.#warningsByUpid.set(upid, { step, warnings })

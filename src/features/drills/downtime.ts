@@ -1,6 +1,7 @@
 /** Works out for how long each guest was down during a drill, and whether that is what was predicted. */
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { ClusterTask } from './drills.ts'
 import type { Snapshot } from './job/observe.ts'
 import type { Baseline } from './job/prepare.ts'
@@ -100,7 +101,7 @@ function selectGuestTasks(tasks: readonly ClusterTask[], { sid }: Prediction, ba
   return tasks.filter(({ id, starttime }) => id === vmid && starttime >= baseline.at - 1)
 }
 
-const isSuccessfulStart = ({ type, exit }: ClusterTask): boolean => startTask.test(type) && exit === 'OK'
+const isSuccessfulStart = ({ type, exit }: ClusterTask): boolean => startTask.test(type) && hasSucceeded({ exit })
 
 const listEndTimes = (tasks: readonly ClusterTask[]): number[] => tasks.flatMap(({ endtime }) => endtime ?? [])
 

@@ -1,4 +1,5 @@
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { redact } from '../../core/redact.ts'
 import type { Snapshot } from './job/observe.ts'
 import type { Baseline, DrillContext } from './job/prepare.ts'
@@ -47,8 +48,7 @@ export class FailedStarts {
     const { at, managed, impact } = this.#baseline
     for (const { type, id, node, starttime, exit } of tasks) {
       const isStart = (type === 'qmstart' || type === 'vzstart') && starttime >= Math.floor(at)
-      const hasFailed = exit !== undefined && !/^(?:OK|WARNINGS)/.test(exit)
-      if (!isStart || !hasFailed) continue
+      if (!isStart || exit === undefined || hasSucceeded({ exit })) continue
 
       const guest = impact.predictions.find(({ sid }) => String(vmidOfSid(sid)) === id && managed.includes(sid))
       if (guest) await this.announce({ sid: guest.sid, node, reason: redact(exit) })

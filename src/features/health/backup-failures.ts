@@ -1,7 +1,8 @@
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { hasFailed, parseBackupLine } from '../watch/backup-results.ts'
+import { parseBackupLine } from '../watch/backup-results.ts'
 import { type CheckContext, daySeconds } from './check.ts'
 import { type Unknown, unknownAfter } from './unknown.ts'
 
@@ -50,7 +51,7 @@ async function readNodeFailures({ proxmox, nowSeconds }: CheckContext, node: str
   const lastJob = ended.find(({ id }) => id === '')
 
   const failures: BackupFailures = { ofGuests: [], ofJobs: [], unknowns: [] }
-  for (const [index, task] of ended.filter(hasFailed).entries()) {
+  for (const [index, task] of ended.filter((task) => !hasSucceeded(task)).entries()) {
     const { upid, id, exit = '', starttime: atSeconds } = task
     const mayReadLog = index < maxLogsPerNode || task === lastJob
     const lines = mayReadLog ? (await proxmox.taskLog(upid, { start: 0, limit: 0 })).lines : []

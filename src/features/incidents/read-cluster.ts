@@ -9,6 +9,7 @@ import {
 import { withHiddenLists } from '../../core/evidence/hidden-lists.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort, type Observed, observe, type Reason } from '../../core/evidence/observed.ts'
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { PveError } from '../../proxmox/errors.ts'
 import type { CallOptions, ClusterStatus, Guest, Proxmox, Task } from '../../proxmox/port.ts'
 import { findDeletedGuests } from '../watch/stop-reasons.ts'
@@ -200,8 +201,8 @@ function findRequestedStops(tasks: readonly Task[]): Map<number, number> {
 /** By VMID, in milliseconds: the end of the last of these tasks that succeeded. */
 function findLastSuccesses(tasks: readonly Task[]): Map<number, number> {
   const ends = new Map<number, number>()
-  for (const { id, exit = '', endtime = 0 } of tasks) {
-    if (/^(OK|WARNINGS)/.test(exit)) ends.set(Number(id), Math.max(ends.get(Number(id)) ?? 0, endtime * 1000))
+  for (const { id, exit, endtime = 0 } of tasks) {
+    if (hasSucceeded({ exit })) ends.set(Number(id), Math.max(ends.get(Number(id)) ?? 0, endtime * 1000))
   }
   return ends
 }

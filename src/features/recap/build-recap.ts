@@ -1,7 +1,7 @@
 /** Decides what belongs in a recap. It reads nothing and words nothing. */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Incident } from '../incidents/incidents.ts'
-import { hasFailed } from '../watch/backup-results.ts'
 import { endOfTaskMs, findFailedBackups, isEndedBackup } from './failed-backups.ts'
 import { GuestHistory } from './guest-history.ts'
 import { findOrderedChanges } from './ordered-changes.ts'
@@ -31,7 +31,7 @@ export function buildRecap(sources: Sources, given?: string): Recap {
 
   const orderedUpids = new Set(ordered.flatMap(({ order }) => order?.upids ?? []))
   const routineBackups = tasks.filter(
-    (task) => isEndedBackup(task) && !hasFailed(task) && !orderedUpids.has(task.upid) && endOfTaskMs(task) >= sinceMs,
+    (task) => isEndedBackup(task) && hasSucceeded(task) && !orderedUpids.has(task.upid) && endOfTaskMs(task) >= sinceMs,
   )
 
   return {

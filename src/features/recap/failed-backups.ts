@@ -1,8 +1,9 @@
 /** Finds the backups that failed, and whether a later one made up for each. */
 import { bestEffort } from '../../core/evidence/observed.ts'
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Proxmox, Task } from '../../proxmox/port.ts'
-import { type BackupResult, hasFailed, parseBackupLine } from '../watch/backup-results.ts'
+import { type BackupResult, parseBackupLine } from '../watch/backup-results.ts'
 import type { GuestHistory } from './guest-history.ts'
 import type { FailedBackup } from './recap.ts'
 
@@ -24,12 +25,12 @@ export async function readBackupLogs(
   sinceMs: number,
 ): Promise<BackupLogs> {
   const backups = tasks.filter((task) => isEndedBackup(task) && endOfTaskMs(task) >= sinceMs)
-  const failed = backups.filter(hasFailed)
+  const failed = backups.filter((task) => !hasSucceeded(task))
   const [firstFailed] = failed
   if (!firstFailed) return new Map()
 
   const laterJobs = backups.filter(
-    (task) => task.id === '' && !hasFailed(task) && task.starttime > firstFailed.starttime,
+    (task) => task.id === '' && hasSucceeded(task) && task.starttime > firstFailed.starttime,
   )
   const chosen = [...failed.slice(-maxFailedLogs), ...laterJobs.slice(-maxLaterLogs)]
 
@@ -77,7 +78,7 @@ export function findFailedBackups({ tasks, logs, history, hasUnreadNodes }: Back
     }
 
     const blamesGuest = results.some(({ outcome }) => outcome === 'failed')
-    if (hasFailed(task) && !blamesGuest) failures.push({ atMs, node, upid, error: exit, laterSuccess: 'unknown' })
+    if (!hasSucceeded(task) && !blamesGuest) failures.push({ atMs, node, upid, error: exit, laterSuccess: 'unknown' })
     if (id === '' && !logs.has(upid)) mayMissSuccess = true
   }
   return failures.reverse()
@@ -87,5 +88,5 @@ function listResults(task: Task, logs: BackupLogs): readonly BackupResult[] {
   const { upid, id: vmid, exit: error = '' } = task
   const logged = logs.get(upid) ?? []
   if (logged.length > 0 || vmid === '') return logged
-  return [hasFailed(task) ? { vmid, outcome: 'failed', error } : { vmid, outcome: 'done' }]
+  return [hasSucceeded(task) ? { vmid, outcome: 'done' } : { vmid, outcome: 'failed', error }]
 }

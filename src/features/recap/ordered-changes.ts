@@ -1,9 +1,9 @@
 /** Makes changes of the entries of the audit trail: one for each job, with the person behind Quorum's token. */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import type { AuditKind, AuditRecord } from '../../core/audit.ts'
+import { hasFailed } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { isUpid, parseUpid } from '../../proxmox/tasks/upid.ts'
-import { hasFailed } from '../watch/backup-results.ts'
 import { endOfTaskMs } from './failed-backups.ts'
 import { listGuestsInTitle } from './guest-history.ts'
 import type { Sources } from './read-sources.ts'
@@ -151,7 +151,7 @@ function toChange(records: readonly AuditRecord[], ordered: AuditRecord | undefi
     actor: { kind: 'person', who },
     deed,
     outcome,
-    error: tasks.findLast((task) => task.exit !== undefined && hasFailed(task))?.exit,
+    error: tasks.findLast(hasFailed)?.exit,
     vmids,
     nodes: [...new Set([...typedNodes, ...titledNodes, ...started.map(({ node }) => node)])],
     approvers: approvals,

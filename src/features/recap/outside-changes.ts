@@ -1,7 +1,7 @@
 /** Makes changes of the tasks that no job of Quorum has started. One change often causes several tasks, and is still told once. */
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { taskTitle } from '../../proxmox/tasks/task-history.ts'
-import { hasFailed } from '../watch/backup-results.ts'
 import { vmidOfTask } from './ordered-changes.ts'
 import { type Change, type GuestVerb, guestVerbs, type Outcome } from './recap.ts'
 import { isByRoot, isHaRequest, mayBeByHa, TaskActors, type TaskSources } from './task-actors.ts'
@@ -44,7 +44,7 @@ function verbOf({ type }: Task): GuestVerb | undefined {
 
 function outcomeOf(task: Task): Outcome {
   if (task.exit === undefined) return 'unconfirmed'
-  return hasFailed(task) ? 'failed' : 'done'
+  return hasSucceeded(task) ? 'done' : 'failed'
 }
 
 /** @param ordered the changes through Quorum, whose tasks are left out */

@@ -1,8 +1,8 @@
 /** Decides who is behind a task. Proxmox names `root@pam` for a person, and also for HA, a backup and a node that boots. */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import { hasFailed } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { taskUser } from '../../proxmox/tasks/task-history.ts'
-import { hasFailed } from '../watch/backup-results.ts'
 import { endOfTaskMs } from './failed-backups.ts'
 import type { Sources } from './read-sources.ts'
 import type { Actor, Change } from './recap.ts'
@@ -123,8 +123,7 @@ export class TaskActors {
     const nodeJob = this.#nodeJobs.findLast(
       (job) => job.nodes.includes(node) && this.#isDuringJob(bulk, job, bootDelayMs),
     )
-    const isFailure = exit !== undefined && hasFailed(task)
-    return nodeJob && !isFailure ? { kind: 'job', nodeJob } : { kind: 'node', node }
+    return nodeJob && !hasFailed({ exit }) ? { kind: 'job', nodeJob } : { kind: 'node', node }
   }
 
   #noteUnderHa(vmid: number, atMs: number): void {

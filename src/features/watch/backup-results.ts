@@ -1,4 +1,5 @@
 import { bestEffort } from '../../core/evidence/observed.ts'
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { CallOptions, Proxmox, Task } from '../../proxmox/port.ts'
 import type { WatchState } from './state.ts'
 
@@ -8,8 +9,6 @@ export type BackupResult = { vmid: string; outcome: 'done' } | { vmid: string; o
 /** vzdump writes "VM" for containers too. */
 const failedLine = /ERROR: Backup of VM (\d+) failed - (.*)/
 const finishedLine = /INFO: Finished Backup of VM (\d+)/
-
-export const hasFailed = ({ exit }: Task): boolean => exit !== 'OK' && !exit?.startsWith('WARNINGS')
 
 /**
  * Reads the logs of the backups that have ended since the last poll; the results are by UPID. The task of a backup job names no
@@ -37,7 +36,7 @@ function needsLog(task: Task, { startedAt, tasks }: WatchState): boolean {
 
   const isOld = endtime < startedAt || upid in tasks.handled
   if (isOld) return false
-  if (hasFailed(task)) return true
+  if (!hasSucceeded(task)) return true
 
   // A job that succeeded matters only if it may have made up for a failure.
   const isBackupJob = id === ''

@@ -5,13 +5,10 @@
  * in different polls, so the few starts that have not succeeded are remembered in between.
  */
 import { findOpenStarts, type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
+import { withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { WatchState } from './state.ts'
-
-/** The error of a failed start quotes 2 KB of QEMU's arguments, which explain nothing. */
-export const withoutQemuArguments = (error: string): string =>
-  error.replace(/(command '\/usr\/bin\/kvm) .*' failed/, "$1 …' failed")
 
 /** Returns the same object if nothing changed. */
 export function rememberOpenStarts({ openStarts }: WatchState, { tasks }: ClusterSnapshot): WatchState['openStarts'] {

@@ -1,5 +1,5 @@
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { hasFailed } from './backup-results.ts'
 import { cachedSidOf } from './cached-sid.ts'
 import { TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
@@ -141,7 +141,7 @@ function recordTasks(guests: TableDraft<GuestState>, tasks: readonly Task[] | un
       if (isFinishedStop && end > (guest.stoppedAt ?? 0)) next.stoppedAt = end
       if (isRestart && end > (guest.restartTask?.[1] ?? 0)) next.restartTask = [task.starttime, end]
       // HA may find a container stopped in the middle of its reboot. Only if its own start wins does that look like a crash.
-      const isContainerStartByHa = isByHa(task) && task.type === 'vzstart' && !hasFailed(task)
+      const isContainerStartByHa = isByHa(task) && task.type === 'vzstart' && hasSucceeded(task)
       if (isContainerStartByHa) next.haStartAt = Math.max(task.starttime, guest.haStartAt ?? 0)
       guests.set(sid, next)
     }
@@ -172,10 +172,10 @@ function recordUnaskedStarts(guests: TableDraft<GuestState>, tasks: readonly Tas
 
 /** A backup or a clone that has succeeded leaves its guest as it was. */
 const mayEndProcess = (task: Task): boolean =>
-  restartTasks.test(task.type) && (hasFailed(task) || !/^vzdump$|clone$/.test(task.type))
+  restartTasks.test(task.type) && (!hasSucceeded(task) || !/^vzdump$|clone$/.test(task.type))
 
 const leavesRunning = (task: Task): boolean =>
-  /^(qm|vz)(start|resume|reset)$|^qmigrate$/.test(task.type) && !hasFailed(task)
+  /^(qm|vz)(start|resume|reset)$|^qmigrate$/.test(task.type) && hasSucceeded(task)
 
 function mayCauseStart(previous: Task, start: Task): boolean {
   if (!leavesRunning(previous)) return true

@@ -1,6 +1,6 @@
 /** Decides from the task list of a cluster whether somebody asked for the stop of a guest. */
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { hasFailed } from './backup-results.ts'
 import { Draft } from './copy-on-write.ts'
 import type { PendingStop } from './state.ts'
 
@@ -31,11 +31,13 @@ const listedTasksPerNode = 25
 type TasksByUpid = Readonly<Record<string, Task>>
 
 export const isSuccessfulStart = (task: Task): boolean =>
-  startingTasks.test(task.type) && task.endtime !== undefined && !hasFailed(task)
+  startingTasks.test(task.type) && task.endtime !== undefined && hasSucceeded(task)
 
 /** A guest that the token may not see is missing from the list too, so only a task proves a deletion. Returns `vm:100`. */
 export function findDeletedGuests(tasks: readonly Task[]): string[] {
-  const changes = tasks.filter((task) => /^(qm|vz)(destroy|create|restore|start)$/.test(task.type) && !hasFailed(task))
+  const changes = tasks.filter(
+    (task) => /^(qm|vz)(destroy|create|restore|start)$/.test(task.type) && hasSucceeded(task),
+  )
   const newestByVmid = new Map(changes.sort((a, b) => endOf(a) - endOf(b)).map((task) => [task.id, task]))
   const deletions = [...newestByVmid.values()].filter(({ type }) => type.endsWith('destroy'))
   return deletions.map(({ type, id }) => `${type === 'vzdestroy' ? 'ct' : 'vm'}:${id}`)
@@ -43,7 +45,7 @@ export function findDeletedGuests(tasks: readonly Task[]): string[] {
 
 /** After a migration that succeeded, a guest runs if it ran before. */
 function mayLeaveGuestStopped(task: Task): boolean {
-  const isCompletedMigration = migrations.test(task.type) && task.endtime !== undefined && !hasFailed(task)
+  const isCompletedMigration = migrations.test(task.type) && task.endtime !== undefined && hasSucceeded(task)
   return stoppingTasks.test(task.type) && !isCompletedMigration
 }
 
@@ -151,7 +153,7 @@ function hasStoppedGuest(task: Task, guestTasks: readonly Task[], { notBeforeMs 
 
   if (guestTasks.some((other) => isSuccessfulStart(other) && isStartAfter(other, task))) return false
 
-  const isTimedOutShutdown = task.type.endsWith('shutdown') && hasFailed(task)
+  const isTimedOutShutdown = task.type.endsWith('shutdown') && !hasSucceeded(task)
   return endOf(task) >= notBeforeMs - (isTimedOutShutdown ? slowShutdownMs : staleListMs)
 }
 

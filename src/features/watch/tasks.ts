@@ -1,10 +1,11 @@
+import { hasSucceeded, withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { type BackupResult, hasFailed } from './backup-results.ts'
+import type { BackupResult } from './backup-results.ts'
 import { findBusyGuests, hasCollided } from './busy-guests.ts'
 import { isCephUnavailable } from './ceph/compare.ts'
 import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
-import { findLateBoots, withoutQemuArguments } from './open-starts.ts'
+import { findLateBoots } from './open-starts.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { KnownGuest, ReplicationState, ServiceState, TaskState, WatchState } from './state.ts'
 
@@ -67,11 +68,11 @@ export function compareTasks(
     const isBackup = task.type === 'vzdump'
     if (!isBackup && guest === undefined) continue
 
-    if (hasFailed(task) || task.upid in backups) handled.set(task.upid, task.node)
+    if (!hasSucceeded(task) || task.upid in backups) handled.set(task.upid, task.node)
     if (task.endtime < before.startedAt) continue
 
     if (isBackup) compareBackup(task, backups[task.upid] ?? [], context)
-    else if (!hasFailed(task)) reportSuccess(task, guest!, context)
+    else if (hasSucceeded(task)) reportSuccess(task, guest!, context)
     else if (isByHa(task) && !hasCollided(task, tasks)) reportHaFailure(task, guest!, context)
   }
   forgetUnlisted(handled, tasks)
@@ -118,7 +119,7 @@ function compareBackup(task: Task, logged: readonly BackupResult[], context: Con
   }
 
   const hasReportedGuest = results.some(({ outcome }) => outcome === 'failed')
-  if (!hasFailed(task) || hasReportedGuest) return
+  if (hasSucceeded(task) || hasReportedGuest) return
 
   const details = { node, raw, upid, cause: findCause(raw), values: { type } }
   context.collector.report('backup.failed', node, details, endtime * 1000)
@@ -127,7 +128,7 @@ function compareBackup(task: Task, logged: readonly BackupResult[], context: Con
 function resultsWithoutLog(task: Task): BackupResult[] {
   const { id: vmid, exit: error = '' } = task
   if (!/^\d+$/.test(vmid)) return []
-  return [hasFailed(task) ? { vmid, outcome: 'failed', error } : { vmid, outcome: 'done' }]
+  return [hasSucceeded(task) ? { vmid, outcome: 'done' } : { vmid, outcome: 'failed', error }]
 }
 
 function reportBackupFailure(task: Task, { vmid, error }: { vmid: string; error: string }, context: Context): void {

@@ -1,3 +1,4 @@
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
 import type { Guest, Task } from '../port.ts'
@@ -21,7 +22,7 @@ export function describeTask({ type, id }: Task, guests: readonly Guest[], { tas
 export function guestsAtTimeOf(task: Task, listed: readonly Task[], guests: readonly Guest[]): readonly Guest[] {
   const wasDeletedSince = listed.some(
     ({ type, id, starttime, exit }) =>
-      id === task.id && type.endsWith('destroy') && exit === 'OK' && starttime >= task.starttime,
+      id === task.id && type.endsWith('destroy') && hasSucceeded({ exit }) && starttime >= task.starttime,
   )
   return wasDeletedSince ? [] : guests
 }

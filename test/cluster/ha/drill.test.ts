@@ -154,10 +154,10 @@ const task = (type: string, node: string, starttime: number, endtime: number) =>
 
 const cut = (at: number) => ({ at, uncertainty: 1 })
 
-test('downtime is measured by Proxmox tasks, else by the uptime of the guest', () => {
+test.each(['OK', 'WARNINGS: 1'])('downtime is measured by tasks that end with %s, else by the uptime', (exit) => {
   const tasks = [
     task('qmshutdown', 'pve1', 1005, 1020),
-    task('qmstart', 'pve2', 1085, 1090),
+    { ...task('qmstart', 'pve2', 1085, 1090), exit },
     task('qmstart', 'pve2', 100, 101),
   ]
   expect(measureGuest(prediction, baseline, snapshot({ tasks }), cut(1030), 2)).toEqual({

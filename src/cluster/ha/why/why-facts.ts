@@ -1,5 +1,6 @@
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { observe, type Reason } from '../../../core/evidence/observed.ts'
+import { hasSucceeded, withoutQemuArguments } from '../../../core/evidence/task-exit.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import type { Guest, GuestConfig, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
 import { type CephReading, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
@@ -186,10 +187,9 @@ function findLastTask(tasks: readonly Task[], vmid: number, status: string | und
 
 function findFailure(task: Task, explainError: ReadOptions['explainError']): FailedTask | undefined {
   const exitStatus = task.exit ?? 'OK'
-  if (exitStatus === 'OK' || exitStatus.startsWith('WARNINGS')) return undefined
+  if (hasSucceeded({ exit: exitStatus })) return undefined
 
-  // The error of a start quotes QEMU's whole command line, of 2 KB.
-  const failure: FailedTask = { ...task, raw: exitStatus.replace(/ -id \d+ .*' failed/, " …' failed") }
+  const failure: FailedTask = { ...task, raw: withoutQemuArguments(exitStatus) }
   const cause = explainError(exitStatus)
   if (cause !== undefined) failure.cause = cause
   return failure

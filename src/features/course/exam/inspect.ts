@@ -2,6 +2,7 @@
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { Unavailable } from '../../../core/errors.ts'
+import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
 import type { Services } from '../../../core/services.ts'
 import { PveError } from '../../../proxmox/errors.ts'
 import type { CallOptions, Guest, HaResource, HaRule, StorageConfig, Task } from '../../../proxmox/port.ts'
@@ -150,7 +151,7 @@ async function inspectService(service: Service, facts: ExamFacts): Promise<Probl
 }
 
 const hasDoneTask = ({ vmid }: Pick<Guest, 'vmid'>, types: readonly string[], { tasks }: ExamFacts): boolean =>
-  tasks.some(({ type, id, exit }) => types.includes(type) && id === String(vmid) && exit === 'OK')
+  tasks.some(({ type, id, exit }) => types.includes(type) && id === String(vmid) && hasSucceeded({ exit }))
 
 async function judgePower(guest: Guest, facts: ExamFacts): Promise<ProblemKind[]> {
   const wasStopped = hasStopped(guest, facts.history)

@@ -1,6 +1,7 @@
 /** The phase of a drill that waits until the cluster is as it was before the fault. */
-import { isChanging, readConditions } from '../../../cluster/guests/guest-states.ts'
+import { readConditions } from '../../../cluster/guests/guest-states.ts'
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { isInTransition } from '../../../cluster/guests/read-condition.ts'
 import type { UnwantedGuest } from '../../../cluster/nodes/onboot.ts'
 import {
   bestEffort,
@@ -136,7 +137,9 @@ async function takeLastLook(
   const read = () => readConditions(context.proxmox, vmids)
   const readSettled = async () => {
     const guests = await read()
-    return [...guests.values()].some((guest) => isChanging(guest) || guest.condition === 'unknown') ? undefined : guests
+    return [...guests.values()].some((guest) => isInTransition(guest) || guest.condition === 'unknown')
+      ? undefined
+      : guests
   }
   const settling = context.until(readSettled, { everyMs: 1000, withinMs: lastLookWithinMs })
   const guests = await observe(settling.then((settled) => settled ?? read()))

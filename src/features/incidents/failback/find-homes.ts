@@ -3,6 +3,7 @@ import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { findUnreplacedGuests } from '../../../cluster/ha/drain-return.ts'
 import type { AwayGuest } from '../../../cluster/ha/failback-plan.ts'
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
+import { hasFailed } from '../../../core/evidence/task-exit.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Node, Proxmox } from '../../../proxmox/port.ts'
 import type { Incident } from '../incidents.ts'
@@ -78,8 +79,7 @@ async function readLastMigrations(
 
   const lastByVmid = new Map<number, number>()
   for (const { id, starttime, exit } of lists.flat()) {
-    const hasFailed = exit !== undefined && exit !== 'OK' && !exit.startsWith('WARNINGS')
-    if (!hasFailed) lastByVmid.set(Number(id), Math.max(starttime, lastByVmid.get(Number(id)) ?? 0))
+    if (!hasFailed({ exit })) lastByVmid.set(Number(id), Math.max(starttime, lastByVmid.get(Number(id)) ?? 0))
   }
   return lastByVmid
 }

@@ -2,16 +2,16 @@
 
 import {
   hasProcess,
-  hasSucceeded,
-  isChanging,
   isStartTask,
   isStopTask,
   type JudgedGuest,
   readConditions,
   readTasks,
 } from '../../../cluster/guests/guest-states.ts'
+import { isInTransition } from '../../../cluster/guests/read-condition.ts'
 import type { UnwantedGuest } from '../../../cluster/nodes/onboot.ts'
 import { bestEffort } from '../../../core/evidence/observed.ts'
+import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
@@ -64,7 +64,7 @@ export async function readReport(
   let guests = new Map<number, JudgedGuest>()
   const haveSettled = async (): Promise<boolean> => {
     guests = await readConditions(proxmox, [...listVmids(record.guests), ...record.offVmids])
-    return ![...guests.values()].some((guest) => isChanging(guest) || isUnread(guest))
+    return ![...guests.values()].some((guest) => isInTransition(guest) || isUnread(guest))
   }
   await waitUntil(context, haveSettled, settlesWithinMs)
 
