@@ -46,7 +46,7 @@ test('a HA guest with a local disk: the drill is refused with what to do first, 
     expect(error?.hint).toContain(hint)
   }
   ha.resources.delete('vm:107')
-  world.removeGuest(107)
+  await world.removeGuest(107)
 })
 
 test('no drill on the node that runs the bot, or through which alone it reaches the cluster', async () => {
@@ -111,8 +111,8 @@ test('a power device that obeys but returns an error: the node gets its power ba
   expect(world.device.told.slice(-2)).toEqual(['pve1 {"power":"off"}', 'pve1 {"power":"on"}'])
   await until(() => world.node('pve1').power === 'on', 'pve1')
   world.device.isBroken = false
-  world.removeGuest(107)
   await world.waitUntilHealthy()
+  await world.removeGuest(107)
 })
 
 test.each([

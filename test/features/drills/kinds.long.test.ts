@@ -36,8 +36,8 @@ afterAll(async () => {
 })
 beforeEach(async () => {
   paged.length = 0
-  world.removeGuest(106)
   await world.waitUntilHealthy()
+  await world.removeGuest(106)
   world.installation.sim.cluster.clock.setSpeed(50)
 })
 

@@ -158,9 +158,18 @@ export class DrillWorld {
     expect(processes.has(vmid)).toBe(true)
   }
 
-  removeGuest(vmid: number): void {
-    this.node('pve1').processes.delete(vmid)
-    this.node('pve1').config.guests.delete(vmid)
+  /** Stops and deletes a VM of pve1, if it exists. One that vanished without a task would keep its incident open. */
+  async removeGuest(vmid: number): Promise<void> {
+    if (!this.node('pve1').config.guests.has(vmid)) return
+
+    await this.#runTask('POST', `/nodes/pve1/qemu/${vmid}/status/stop`)
+    await this.#runTask('DELETE', `/nodes/pve1/qemu/${vmid}`)
+  }
+
+  async #runTask(method: string, path: string): Promise<void> {
+    const task = await new Caller(this.installation.sim).begin(method, path)
+    await this.advanceUntil(() => task.endtime !== undefined, `the end of ${task.type}`)
+    expect(task.exitstatus).toBe('OK')
   }
 
   /** Types a line that is answered without a job. */
