@@ -171,9 +171,7 @@ async function judgeConfig(guest: Guest, { isCritical }: Service, facts: ExamFac
   const { disks, drives, nics } = parseConfig(config)
   const kinds: ProblemKind[] = []
 
-  // A migration or a backup that still runs has a right to its lock.
-  const isBusy = facts.tasks.some(({ id, endtime }) => id === String(guest.vmid) && endtime === undefined)
-  if (config.lock !== undefined && !isBusy) kinds.push('locked')
+  if (config.lock !== undefined && !(await hasBeenBusy(guest, facts))) kinds.push('locked')
   if (disks.length === 0) kinds.push('no-disk')
   if (!nics.some(({ isConnected, bridge }) => isConnected && bridge === 'vmbr0')) kinds.push('unplugged')
   if (!isCritical) return kinds
@@ -183,6 +181,16 @@ async function judgeConfig(guest: Guest, { isCritical }: Service, facts: ExamFac
   if (disks.some(({ storage }) => isLocal(storage))) kinds.push('local-disk')
   if (drives.some((drive) => drive.kind === 'cdrom' && isLocal(drive.storage))) kinds.push('local-iso')
   return kinds
+}
+
+/**
+ * Whether a task of the guest has run since the inspection began. A migration or a backup has a right to its lock.
+ * The tasks are read again, because HA can begin a migration between their first reading and that of the lock.
+ */
+async function hasBeenBusy({ vmid }: Guest, { proxmox, tasks, options }: ExamFacts): Promise<boolean> {
+  const endedUpids = new Set(tasks.filter(({ endtime }) => endtime !== undefined).map(({ upid }) => upid))
+  const currentTasks = await proxmox.clusterTasks(options)
+  return currentTasks.some(({ id, upid }) => id === String(vmid) && !endedUpids.has(upid))
 }
 
 function judgeHa(guest: Guest, { managed, rules }: ExamFacts): ProblemKind[] {

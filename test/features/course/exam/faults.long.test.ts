@@ -9,6 +9,7 @@ import {
   type Night,
   startingStateOf,
 } from '../../../../src/features/course/exam/night.ts'
+import { Caller } from '../../../simulator/calls.ts'
 import { until } from '../../../until.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
 import { type Examinee, findSeed, seatExaminee } from './examinee.ts'
@@ -73,5 +74,32 @@ test.for(cases)('$title: the cluster stays as it is until the repairs', async ({
     expect(repaired).toHaveLength(index + 1)
     expect(damage).toEqual([])
   }
+  await student.leave()
+})
+
+test('the lock of a migration that begins during the inspection is no damage', async () => {
+  const night = drawNight(1, [])
+  const { vmid } = night.services.find(({ isCritical }) => !isCritical)!
+  const student = await seatExaminee(course, 'migrating', 'en')
+  await student.seat().use((lab) => lab.student.cluster.reset(startingStateOf(night)))
+
+  const sim = await student.seat().use((lab) => lab.sim)
+  const { clock, nodes } = sim.cluster
+  const source = nodes.find(({ processes }) => processes.has(vmid))!
+  const target = nodes.find((node) => node !== source)!.name
+  const readLock = () => source.config.guests.get(vmid)!.lock
+  clock.setSpeed(0)
+  sim.cluster.intercept = async ({ path }, carryOut) => {
+    if (path.endsWith(`/${vmid}/config`)) {
+      delete sim.cluster.intercept
+      const params = { target, online: 1, 'with-local-disks': 1 }
+      const task = await new Caller(sim).begin('POST', `/nodes/${source.name}/qemu/${vmid}/migrate`, params)
+      while (readLock() === undefined && task.endtime === undefined) await clock.advance(0.5)
+    }
+    return carryOut()
+  }
+
+  expect(await judge(student, night)).toEqual({ repaired: [], damage: [] })
+  expect(readLock()).toBe('migrate')
   await student.leave()
 })
