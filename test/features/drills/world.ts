@@ -150,7 +150,7 @@ export class DrillWorld {
     await caller.begin('POST', '/nodes/pve1/qemu', { vmid, name, scsi0: 'local-lvm:1' })
     const { speed } = clock
     clock.setSpeed(0)
-    for (let i = 0; i < 30 && config.guests.get(vmid)?.keys.lock !== undefined; i++) await clock.advance(2)
+    for (let i = 0; i < 30 && config.guests.get(vmid)?.lock !== undefined; i++) await clock.advance(2)
     await clock.advance(20)
     await caller.begin('POST', `/nodes/pve1/qemu/${vmid}/status/start`, {})
     await clock.advance(20)
