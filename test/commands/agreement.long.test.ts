@@ -47,10 +47,10 @@ const rewriteRows =
     return new Reply(data as Reply['data'], reply.extra)
   }
 
-const webIs = (word: string) =>
+const webIs = (word: string, more: Row = {}) =>
   rewriteRows(/cluster\/resources|100\/status\/current/, (row) => {
     if (row.vmid !== 100) return row
-    return 'qmpstatus' in row ? { ...row, qmpstatus: word } : { ...row, status: word }
+    return 'qmpstatus' in row ? { ...row, ...more, qmpstatus: word } : { ...row, ...more, status: word }
   })
 
 const rewriteHa = (rewrite: (row: Row) => Row | []) => rewriteRows(/ha\/status\/current/, rewrite)
@@ -79,6 +79,7 @@ const faults: [string, Intercept, Expected][] = [
   ['a halted VM', webIs('internal-error'), { ...everywhere('failed', /internal-error/), hello: ['info', /2 VMs/] }],
   ['a frozen VM', webIs('io-error'), everywhere('failed', /I\/O error/)],
   ['a paused VM', webIs('paused'), everywhere('warning', /paused/)],
+  ['a paused VM with a leftover lock', webIs('paused', { lock: 'backup' }), everywhere('warning', /paused/)],
   ['an unfamiliar word of QEMU', webIs('wobbly'), everywhere('warning', /wobbly/)],
   [
     'an unfamiliar state in HA',

@@ -6,13 +6,10 @@ const brokenConditions: readonly GuestCondition[] = ['frozen', 'halted', 'start-
 
 export const isBroken = (condition: GuestCondition): boolean => brokenConditions.includes(condition)
 
-type Judged = Pick<Guest, 'status' | 'openStart' | 'lock'>
-
-/** Whether somebody should look at it. A backup or a migration holds a lock while it pauses a VM, and resumes it by itself. */
-export function isTroubled(guest: Judged): boolean {
+/** Whether somebody should look at it. A lock excuses no pause, because its task may have died without resuming the VM. */
+export function isTroubled(guest: Pick<Guest, 'status' | 'openStart'>): boolean {
   const condition = judgeGuest(guest)
-  if (condition === 'paused') return guest.lock === undefined
-  return isBroken(condition) || condition === 'unfamiliar'
+  return isBroken(condition) || condition === 'paused' || condition === 'unfamiliar'
 }
 
 /**
