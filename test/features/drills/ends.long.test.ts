@@ -46,6 +46,7 @@ test('a HA guest with a local disk: the drill is refused with what to do first, 
     expect(error?.hint).toContain(hint)
   }
   ha.resources.delete('vm:107')
+  await world.advanceUntil(() => ha.manager.service_status?.['vm:107'] === undefined, 'HA to let go of the VM')
   await world.removeGuest(107)
 })
 
