@@ -15,6 +15,7 @@ import { incidentClicks } from '../features/incidents/cards/incident-clicks.ts'
 import { pageClicks } from '../features/incidents/oncall/pages/page-clicks.ts'
 import { explainOutage } from '../features/power/planned-outage.ts'
 import { abortClicks } from '../features/power/ups/abort-clicks.ts'
+import { openCountdowns } from '../features/power/ups/countdowns.ts'
 import { UpsStore } from '../features/power/ups/ups-store.ts'
 import { resumeUpdateClicks } from '../features/updates/resume-clicks.ts'
 import { openCounterStore } from '../features/usage/counters.ts'
@@ -71,13 +72,7 @@ export function dispatchServices(parts: {
     clusters: readers,
     clusterNames: readers.names,
     isSimulated: parts.environment.labControl !== undefined,
-    cardClicks: [
-      drillClicks,
-      incidentClicks,
-      pageClicks,
-      resumeUpdateClicks(runtime.runs),
-      abortClicks(new UpsStore(queueRedis, prefix, seal)),
-    ],
+    cardClicks: [drillClicks, incidentClicks, pageClicks, resumeUpdateClicks(runtime.runs), abortClicks],
     hosts: config.hosts.map(({ name, endpoint, cluster }) => ({ name, endpoint, cluster })),
     channels: describeChannels(config),
     preferences: parts.preferences,
@@ -95,6 +90,12 @@ export function dispatchServices(parts: {
     drafts: new RedisDrafts(queueRedis, prefix, seal),
     drains: new RedisDrains(queueRedis, prefix, seal),
     power,
+    countdowns: openCountdowns({
+      store: new UpsStore(queueRedis, prefix, seal),
+      audit: runtime.audit.log.append,
+      access: runtime.access,
+      hash: (value) => seal.name(value),
+    }),
     health: new RedisHealthStore({ redis: queueRedis, prefix, seal, now: runtime.now }),
     counters: openCounterStore({ redis: queueRedis, prefix, seal }),
     installs: openInstalls(runtime),

@@ -24,6 +24,7 @@ import type { Incidents } from '../features/incidents/incidents.ts'
 import type { Oncall } from '../features/incidents/oncall/oncall.ts'
 import type { Pages } from '../features/incidents/oncall/pages/pages.ts'
 import type { Power } from '../features/power/power.ts'
+import type { Countdowns } from '../features/power/ups/countdowns.ts'
 import type { CounterStore } from '../features/usage/counters.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 
@@ -80,6 +81,7 @@ declare module '../core/services.ts' {
     drafts: Drafts
     drains: Drains
     power: Power
+    countdowns: Countdowns
     installs: Installs
     blueprints: Blueprints
     drills: Drills

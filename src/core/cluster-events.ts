@@ -63,6 +63,11 @@ export const eventKinds = [
   'ceph.space-ok',
   'ceph.unhealthy',
   'ceph.check-cleared',
+  'ups.on-battery',
+  'ups.still-on-battery',
+  'ups.countdown',
+  'ups.silent',
+  'ups.back',
 ] as const
 export type EventKind = (typeof eventKinds)[number]
 

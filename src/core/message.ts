@@ -26,6 +26,8 @@ export interface Message {
   incident?: string
   /** On the card of an incident. `state` says how bad it is, which an acknowledgement does not change. */
   incidentState?: 'open' | 'acknowledged' | 'resolved'
+  /** ISO 8601: when the running countdown to a shutdown ends. It is real time also in the lab, whose cards show simulated times. */
+  countdownEndsAt?: string
   /** The number of the lesson whose text this is; 0 for the exam. A page that shows the lesson next to the chat does not repeat it. */
   lesson?: number
   event?: { kind: string; cluster: string } & Record<string, unknown>

@@ -101,6 +101,11 @@ export const effects: Readonly<Record<EventKind, Effect>> = {
   'ceph.space-ok': { severity: 'info', subject: 'ceph-space', ends: ['ceph.full-soon'] },
   'ceph.unhealthy': { severity: 'warning', subject: 'ceph-check {item}', begins: 'ceph.unhealthy {item}' },
   'ceph.check-cleared': { severity: 'info', subject: 'ceph-check {item}', ends: ['ceph.unhealthy {item}'] },
+  'ups.on-battery': { severity: 'critical', subject: 'power', begins: 'power' },
+  'ups.still-on-battery': { severity: 'warning', subject: 'power', begins: 'power' },
+  'ups.countdown': { severity: 'critical', subject: 'power', begins: 'power' },
+  'ups.silent': { severity: 'critical', subject: 'power', begins: 'power' },
+  'ups.back': { severity: 'info', subject: 'power', ends: ['power'] },
 }
 
 /** `quorum.margin` with a margin above 0: the cluster can lose a node again. */

@@ -6,6 +6,7 @@ import type { Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { GuestFault } from './faults/guest-fault.ts'
 import type { PushProblem, PushService } from './oncall/push/push.ts'
+import type { PowerCut } from './power-cut.ts'
 
 /** An event as incidents store it. `kind` may be one that this version does not know. */
 export type IncidentEvent = Omit<ClusterEvent, 'kind' | 'seenAt'> & { kind: string }
@@ -170,6 +171,7 @@ export interface Incident {
   /** The nodes whose HA service does not work, according to the open incidents. */
   deadLrmNodes?: string[] | undefined
   outage?: Outage
+  powerCut?: PowerCut
   /** The event that says that Ceph serves no data now. It may belong to another incident. */
   cephOutage?: IncidentEvent | undefined
   /** The nodes that only a person can power on, as known at the newest event. */

@@ -1,6 +1,7 @@
 import type { Same } from '../../core/language.ts'
 import { cephEventTexts } from '../watch/ceph/texts.ts'
 import { faultTexts } from './faults/texts.ts'
+import { powerEventTexts } from './power-cut.ts'
 
 /** What incident cards and the lines of their threads say. */
 export const incidentsEn = {
@@ -51,6 +52,7 @@ export const incidentsEn = {
     'backup.failed': ['Backup of {guest} failed on {node}', 'Backups of {count} guests failed'],
     'backup.done': 'A later backup of {guest} succeeded on {node}',
     ...cephEventTexts.en.lines,
+    ...powerEventTexts.en,
     ...faultTexts.en.lines,
     'drill.started': 'Drill started: {node}',
     'drill.ended': 'Drill ended: {node}',
@@ -383,6 +385,7 @@ export const incidentsEs: Same<typeof incidentsEn> = {
     'backup.failed': ['Falló el respaldo de {guest} en {node}', 'Fallaron los respaldos de {count} guests'],
     'backup.done': 'Un respaldo posterior de {guest} terminó bien en {node}',
     ...cephEventTexts.es.lines,
+    ...powerEventTexts.es,
     ...faultTexts.es.lines,
     'drill.started': 'Empezó un simulacro: {node}',
     'drill.ended': 'Terminó un simulacro: {node}',

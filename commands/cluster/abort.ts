@@ -1,0 +1,42 @@
+import { z } from 'zod'
+import { act, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+
+/** Does what Abort on the card of a power cut does. It does not ask Proxmox. */
+export default defineCommand({
+  aliases: { es: ['abortar'] },
+  role: 'operator',
+  risk: 'changes',
+  args: z.object({}),
+  text: {
+    en: {
+      summary: 'Abort the countdown to the shutdown in a power cut',
+      args: {},
+      words: { title: 'Abort the shutdown of {cluster}', click: 'Press Abort on the card of the power failure' },
+      refusals: { 'no-countdown': { says: 'No countdown to a shutdown is running.', hint: 'ups' } },
+    },
+    es: {
+      summary: 'Abortar la cuenta regresiva del apagado en un corte de energía',
+      args: {},
+      words: { title: 'Abortar el apagado de {cluster}', click: 'Pulsa Abortar en la tarjeta del corte de energía' },
+      refusals: { 'no-countdown': { says: 'No hay ninguna cuenta regresiva para un apagado.', hint: 'ups' } },
+    },
+  },
+  phrases: {
+    en: ['(abort|stop) the countdown'],
+    es: ['(abortar|detener) la cuenta regresiva'],
+  },
+  examples: [{ say: 'cluster abort', refuses: 'no-countdown' }],
+  async plan({ cluster, channel, asker, say, services }) {
+    const { countdowns } = services
+    const beganAtMs = await countdowns.findOutage(cluster)
+    if (beganAtMs === undefined) throw new Refused('no-countdown')
+
+    return act({
+      title: say('title', { cluster }),
+      shows: [],
+      explain: { shell: [], clicks: [say('click')] },
+      act: () => countdowns.abort({ cluster, beganAtMs, who: asker.identity, target: channel }, asker.language),
+    })
+  },
+})

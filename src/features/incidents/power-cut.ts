@@ -1,0 +1,78 @@
+/**
+ * What sets the incident of a power cut apart. Its events come from the UPS and not from Proxmox, so it goes on while the nodes
+ * are off. It opens with the first reading on battery, but most cuts are over in seconds: only a later event notifies people.
+ */
+import type { Bilingual, Language } from '../../core/language.ts'
+import type { Message } from '../../core/message.ts'
+import { moment, splitMoments } from '../../core/time.ts'
+import type { Reader } from './cards/incident-lines.ts'
+import type { Incident, IncidentEvent } from './incidents.ts'
+
+export type PowerCutCard = Required<Pick<Message, 'title' | 'state' | 'text' | 'fields' | 'actions'>>
+
+/** Where the cut stands. The UPS rule puts it into words, because only it knows what it does next. */
+export interface PowerCut {
+  cards: Record<Language, PowerCutCard>
+  /** See `Message.countdownEndsAt`. */
+  countdownEndsAt?: string | undefined
+}
+
+export const isPowerCut = ({ kind }: Pick<Incident, 'kind'>): boolean => kind === 'ups.on-battery'
+
+/** The cluster is about to go down, or nobody can tell when it will. */
+export const isUrgentPowerEvent = ({ kind }: Pick<IncidentEvent, 'kind'>): boolean =>
+  kind === 'ups.countdown' || kind === 'ups.silent'
+
+/** Whether the incident has an event of this outage of the UPS, which is named by the time at which it began. */
+export const coversOutage = ({ timeline }: Incident, outage: string | number | undefined): boolean =>
+  outage !== undefined && timeline.some(({ event }) => event?.values?.outage === outage)
+
+export function listEventsSinceCut({ timeline }: Incident): IncidentEvent[] {
+  const events = timeline.flatMap(({ event }) => event ?? [])
+  return events.slice(events.findLastIndex(isPowerCut) + 1)
+}
+
+/** How much the incident's newest power cut needs a person. */
+export function judgePowerCut(incident: Incident): 'no-power-cut' | 'brief' | 'lasting' | 'urgent' {
+  if (!isPowerCut(incident)) return 'no-power-cut'
+
+  const events = listEventsSinceCut(incident)
+  if (events.some(isUrgentPowerEvent)) return 'urgent'
+  return events.some(({ kind }) => kind === 'ups.still-on-battery') ? 'lasting' : 'brief'
+}
+
+/** The words of the UPS rule, with their times in the reader's zone. Other incidents have none. */
+export function readPowerCutCard({ powerCut }: Incident, reader: Reader): PowerCutCard | undefined {
+  if (!powerCut) return undefined
+
+  const inReadersZone = (text: string): string =>
+    splitMoments(text)
+      .map((part) => (typeof part === 'string' ? part : moment(part.seconds * 1000, reader, part.style)))
+      .join('')
+  const card = powerCut.cards[reader.language]
+  const fields = card.fields.map((field) => ({ ...field, value: inReadersZone(field.value) }))
+  return { ...card, text: inReadersZone(card.text), fields }
+}
+
+/** The buttons of the UPS rule run in the cluster of their card, while those of other incidents ask the incident. */
+export const findButtonCluster = (incident: Incident): string | undefined =>
+  isPowerCut(incident) ? incident.cluster : undefined
+
+const en = {
+  'ups.on-battery': 'Power failed for {cluster}',
+  'ups.still-on-battery': '{cluster} still runs on battery',
+  'ups.countdown': 'The countdown to the shutdown of {cluster} began',
+  'ups.silent': 'The UPS of {cluster} stopped answering on battery',
+  'ups.back': '{cluster} has mains power again',
+}
+
+export const powerEventTexts: Bilingual<typeof en> = {
+  en,
+  es: {
+    'ups.on-battery': 'Falló la energía en {cluster}',
+    'ups.still-on-battery': '{cluster} sigue con batería',
+    'ups.countdown': 'Comenzó la cuenta regresiva para apagar {cluster}',
+    'ups.silent': 'El UPS de {cluster} dejó de responder mientras usaba la batería',
+    'ups.back': '{cluster} vuelve a tener energía de la red',
+  },
+}

@@ -1,0 +1,86 @@
+/** Aborts the countdown of the UPS rule, for the button Abort and for `cluster abort`. Both check the role before. */
+import type { WriteAudit } from '../../../core/audit.ts'
+import { fill, type Language } from '../../../core/language.ts'
+import { commandButton, type Message, type Target } from '../../../core/message.ts'
+import type { Access, Identity } from '../../../core/roles.ts'
+import { hasEnded, type Outage } from './outage.ts'
+import { nameRuleJob } from './rule-jobs.ts'
+import { upsTexts } from './texts.ts'
+import { type AbortResult, abort } from './ups-state.ts'
+import type { UpsStore } from './ups-store.ts'
+
+interface AbortRequest {
+  cluster: string
+  /** It names the outage, so that an old card aborts no later countdown. */
+  beganAtMs: number
+  who: Identity
+  target: Target
+  /** The card whose button was pressed. */
+  card?: string
+}
+
+export interface Countdowns {
+  /** When the present outage began, if it has come to a countdown. */
+  findOutage(cluster: string): Promise<number | undefined>
+  /** Returns the answer for the person, also if it is too late. */
+  abort(request: AbortRequest, language: Language): Promise<Message>
+}
+
+interface Parts {
+  store: Pick<UpsStore, 'read' | 'update'>
+  audit: WriteAudit
+  access: Pick<Access, 'nameOf'>
+  hash(value: unknown): string
+}
+
+interface Outcome {
+  result: AbortResult
+  outage: Outage | undefined
+}
+
+export const openCountdowns = (parts: Parts): Countdowns => ({
+  async findOutage(cluster) {
+    const { outage } = await parts.store.read(cluster)
+    return outage?.countdown && !hasEnded(outage) ? outage.beganAtMs : undefined
+  },
+  async abort(request, language) {
+    return describeOutcome(await abortCountdown(request, parts), { cluster: request.cluster, language }, parts)
+  },
+})
+
+async function abortCountdown({ beganAtMs, ...request }: AbortRequest, { store, audit }: Parts): Promise<Outcome> {
+  const { cluster, who } = request
+  const entry = { ...request, action: 'cancel', line: 'abort cluster shutdown', path: 'cluster shutdown' }
+
+  let state = await store.read(cluster)
+  let { result } = abort(state, beganAtMs, who)
+
+  if (result === 'aborted') {
+    await audit({ kind: 'rejected', ...entry })
+    // The countdown may have ended since it was read.
+    state = await store.update(cluster, (current) => {
+      const aborted = abort(current, beganAtMs, who)
+      result = aborted.result
+      return aborted.state
+    })
+  }
+
+  if (result !== 'aborted') await audit({ kind: 'refused', ...entry, result })
+  return { result, outage: state.outage }
+}
+
+function describeOutcome(
+  { result, outage }: Outcome,
+  { cluster, language }: { cluster: string; language: Language },
+  { access, hash }: Parts,
+): Message {
+  const say = upsTexts[language].abort
+  const who = outage?.abortedBy && access.nameOf(outage.abortedBy)
+  const title = fill(say[result], { cluster, who })
+
+  if (result === 'aborted' || result === 'aborted-before') return { title, state: 'ok' }
+  if (result === 'over' || !outage?.order || outage.order.end) return { title, state: 'refused' }
+
+  const cancel = commandButton(`job cancel ${nameRuleJob({ cluster, hash }, outage, outage.order)}`, say.cancelJob)
+  return { title, state: 'refused', text: say.tooLateText, actions: [cancel] }
+}
