@@ -4,6 +4,7 @@ import { CardStage } from '../core/cards/outbox.ts'
 import { fill } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import type { Access } from '../core/roles.ts'
+import { steadyNow } from '../core/time.ts'
 import { Archive } from '../engine/audit/archive.ts'
 import { Chain } from '../engine/audit/chain.ts'
 import { keepArchive, keepHeads } from '../engine/audit/daily.ts'
@@ -65,10 +66,10 @@ export function reportBadSignatures({ audit, log }: Pick<Runtime, 'audit' | 'log
     // A cookie does not come from Redis: anybody can send a wrong one.
     if (kind === 'web-session') return
 
-    const wasReportedLately = Date.now() - (reportedAt.get(kind) ?? 0) < reportEveryMs
+    const wasReportedLately = steadyNow() - (reportedAt.get(kind) ?? 0) < reportEveryMs
     if (wasReportedLately) return
 
-    reportedAt.set(kind, Date.now())
+    reportedAt.set(kind, steadyNow())
     log.error({ kind }, 'a value in Redis was not signed by this installation; ignored')
     audit.log.append({ kind: 'forged', result: `bad-signature-${kind}` }).catch(() => {})
   }

@@ -102,7 +102,7 @@ export function openDrills(
 
       const pollMs = config.clusters.find(({ name }) => name === cluster)?.pollMs ?? 0
       const ageMs = Date.now() - shared.at
-      const isFresh = ageMs < pollMs * 2 + snapshotGraceMs
+      const isFresh = Math.abs(ageMs) < pollMs * 2 + snapshotGraceMs
       if (!isFresh) return undefined
 
       const snapshot = snapshotOfWatcher(shared)

@@ -1,5 +1,6 @@
 /** Starts the watchers, which poll each cluster and turn what has changed into events. */
 import type { Config } from '../config.ts'
+import { steadyNow } from '../core/time.ts'
 import { openCounterStore, withCounterReadings } from '../features/usage/counters.ts'
 import { ClusterPoller } from '../features/watch/cluster-poller.ts'
 import { compareSnapshot } from '../features/watch/compare.ts'
@@ -90,7 +91,7 @@ function keepCounters({ queueRedis, prefix, seal, labTime, log }: Runtime, clust
   const warn = (error: unknown): void =>
     log.warn({ cluster, error: String(error) }, 'the counters of guests were not saved')
   return withCounterReadings(proxmox, {
-    now: labTime ?? Date.now,
+    now: labTime ?? steadyNow,
     save: (reading) => void store.save(cluster, reading).catch(warn),
   })
 }

@@ -1,5 +1,23 @@
 import type { Language } from './language.ts'
 
+/**
+ * The monotonic clock for waits, rates and the age of caches, in milliseconds. It begins at the wall clock's time, but does not
+ * follow when that is set. So its values mean nothing to another process: never store or show them.
+ */
+export const steadyNow = (): number => Math.floor(performance.timeOrigin + performance.now())
+
+/** A stored time may be this far ahead because hosts' clocks differ. If it is further, the clock was set back since. */
+export const clockSlackMs = 5000
+
+/** A smaller difference between the two clocks may come from a pause between reading them. */
+const smallestStepMs = 500
+
+/** Returns a function that says whether the wall clock has been set back since this call. */
+export function watchClockSetBack(): () => boolean {
+  const offsetMs = Date.now() - steadyNow()
+  return () => Date.now() - steadyNow() < offsetMs - smallestStepMs
+}
+
 const units = [
   ['d', 86_400],
   ['h', 3600],

@@ -1,4 +1,5 @@
 import { proxmoxApi } from 'proxmox-api'
+import { steadyNow } from '../core/time.ts'
 import type { Api, Client } from './api.ts'
 import { accessReads, accessWrites } from './calls/access.ts'
 import { backupReads, backupWrites } from './calls/backup.ts'
@@ -36,7 +37,7 @@ export interface ProxmoxOptions {
   prefer?: string
   auth: Auth
   tls?: TlsTrust
-  /** Milliseconds. @default Date.now */
+  /** Milliseconds. @default steadyNow */
   now?: () => number
   /** @default 10_000 */
   readTimeoutMs?: number
@@ -120,7 +121,7 @@ async function logIn(reads: Proxmox, callOptions?: CallOptions): ReturnType<Prox
 }
 
 function openClient(options: ProxmoxOptions): { client: Client; reads: Proxmox & Closable } {
-  const now = options.now ?? Date.now
+  const now = options.now ?? steadyNow
   const endpoints = new Endpoints(options.endpoints, now, { nodes: options.nodes, prefer: options.prefer })
   const engine = new Engine({
     cluster: options.cluster,

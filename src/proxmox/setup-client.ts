@@ -1,6 +1,7 @@
 import { proxmoxApi } from 'proxmox-api'
 import { z } from 'zod'
 import { Secret } from '../core/secret.ts'
+import { steadyNow } from '../core/time.ts'
 import { type Api, type Client, parseWritten, send } from './api.ts'
 import { accessReads } from './calls/access.ts'
 import { clusterReads } from './calls/cluster.ts'
@@ -47,10 +48,10 @@ export async function withSetupClient<T>(
 ): Promise<T> {
   const engine = new Engine({
     cluster: endpoint,
-    endpoints: new Endpoints([endpoint], Date.now),
+    endpoints: new Endpoints([endpoint], steadyNow),
     auth,
     tls,
-    now: Date.now,
+    now: steadyNow,
     readTimeoutMs: 15_000,
     writeTimeoutMs: 30_000,
     connectTimeoutMs: 5000,

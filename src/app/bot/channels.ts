@@ -1,5 +1,6 @@
 import type { LookOf } from '../../chat/cards.ts'
 import type { Config } from '../../config.ts'
+import { steadyNow } from '../../core/time.ts'
 import { withCache } from '../../proxmox/cache.ts'
 import { listClusterChannels } from '../cluster-channels.ts'
 import type { openViews } from '../clusters.ts'
@@ -8,7 +9,7 @@ import { words } from '../runtime.ts'
 export type Readers = ReturnType<typeof openViews>
 
 /** Chats give a completion 3 s: lists may be this old, and a slow cluster is waited for no longer than this. */
-const completion = { maxAgeMs: 3000, staleAfterMs: 800, now: Date.now }
+const completion = { maxAgeMs: 3000, staleAfterMs: 800, now: steadyNow }
 
 /** The configured clusters and languages of the channels. */
 export function describeChannels(config: Config) {

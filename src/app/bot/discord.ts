@@ -5,6 +5,7 @@ import type { Config } from '../../config.ts'
 import type { DispatchServices } from '../../core/events.ts'
 import { spoken } from '../../core/language.ts'
 import { pause } from '../../core/pause.ts'
+import { steadyNow } from '../../core/time.ts'
 import { type Carrier, deliveryErrors } from '../../engine/messaging/delivery.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
@@ -27,7 +28,7 @@ export async function openDiscordMembership({ chat }: Config, { log }: Runtime) 
 
   const { discordMembership } = await import('../../chat/discord/discord.ts')
   const access = { token, guilds, apiUrl }
-  return { access, membership: discordMembership({ ...access, now: Date.now, log }) }
+  return { access, membership: discordMembership({ ...access, now: steadyNow, log }) }
 }
 
 export const discordPermissions = async (access: Discord['access']) =>
@@ -125,7 +126,7 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
     findRequester: async (job) => (await runtime.runs.record(job))?.requester,
     note,
     cardOf: { said: (event) => `c-${seal.name(event)}`, clicked: (event) => `r-${seal.name(event)}` },
-    now: Date.now,
+    now: steadyNow,
     log,
   })
 }

@@ -1,6 +1,8 @@
 /** Of several bot processes, the one that holds a lease in Redis runs the class. */
 import { repeat } from '../../core/repeat.ts'
+import { steadyNow } from '../../core/time.ts'
 import { type Inbox, startInbox } from '../../engine/messaging/inbox.ts'
+import { capLeaseLua } from '../../engine/store/clock-steps.ts'
 import { takeover } from '../../engine/store/queues.ts'
 import { ClassDispatch } from './class-dispatch.ts'
 import type { Host } from './installation.ts'
@@ -8,6 +10,7 @@ import type { Registry } from './registry.ts'
 
 /** Takes or extends the lease `KEYS[1]` for the holder `ARGV[1]`, by `ARGV[2]` milliseconds. Returns 1 if that holder has it. */
 const holdScript = `
+${capLeaseLua}
 if (redis.call('GET', KEYS[1]) or ARGV[1]) ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 return 1`
@@ -50,7 +53,7 @@ export async function hostClass(
   await followLease().catch(onError)
 
   const leasing = repeat(followLease, { everyMs: takeoverMs / 4, signal, onError })
-  void repeat(() => registry.maintain(Date.now()), { everyMs: saveEveryMs, signal, onError })
+  void repeat(() => registry.maintain(steadyNow()), { everyMs: saveEveryMs, signal, onError })
 
   return {
     async close(): Promise<void> {

@@ -1,3 +1,4 @@
+import { steadyNow } from '../../core/time.ts'
 import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
 import type { StudentFiles, StudentRecord } from '../../features/course/classroom/student-files.ts'
 import type { Host } from './installation.ts'
@@ -37,7 +38,7 @@ export class Seat {
 
   /** Runs `work` after all that was asked for before. */
   use<T>(work: (lab: StudentLab) => Promise<T> | T): Promise<T> {
-    this.#usedAtMs = Date.now()
+    this.#usedAtMs = steadyNow()
     return this.queue.run(async () => {
       if (this.#isClosed) throw new Error('the student has been removed, or the class has ended')
 
@@ -50,7 +51,7 @@ export class Seat {
 
   /** Returns the lab without waiting for running commands, as the page, forms and completion need it. */
   async open(): Promise<StudentLab> {
-    this.#usedAtMs = Date.now()
+    this.#usedAtMs = steadyNow()
     return this.#lab && !this.#lab.isReplaced ? this.#lab : this.use((lab) => lab)
   }
 

@@ -5,6 +5,7 @@ import type { DispatchServices } from '../../core/events.ts'
 import type { Language } from '../../core/language.ts'
 import type { Order } from '../../core/orders/order.ts'
 import type { Preferences } from '../../core/services.ts'
+import { steadyNow } from '../../core/time.ts'
 import { addActiveTime, addGivenLine } from '../../features/course/classroom/effort.ts'
 import { type NoticeCode, notice } from '../../features/course/classroom/notices.ts'
 import { normalizeLine, OfferedLines } from '../../features/course/classroom/offered-lines.ts'
@@ -40,7 +41,7 @@ export class StudentLab {
   readonly #clusterWrites = new SerialQueue()
   readonly offeredLines: OfferedLines
   readonly student: Student
-  #lastLineAtMs = Date.now()
+  #lastLineAtMs = steadyNow()
   #sim!: RunningSim
   #installation!: Installation
   /** The cluster that runs. After a reset the record names another one. */
@@ -126,7 +127,7 @@ export class StudentLab {
     if (chatLanguage !== this.#record.chatLanguage) await this.#update({ chatLanguage })
 
     // The time is written with the next change of the record, so that a line that only reads costs no write.
-    const nowMs = Date.now()
+    const nowMs = steadyNow()
     this.#record.progress = addActiveTime(this.#record.progress, (nowMs - this.#lastLineAtMs) / 1000)
     this.#lastLineAtMs = nowMs
 

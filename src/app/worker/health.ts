@@ -3,6 +3,7 @@
 import type { DispatchServices } from '../../core/events.ts'
 import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
+import { capExpiry } from '../../engine/store/clock-steps.ts'
 import { type Job, startQueueWorker, type Worker } from '../../engine/store/queues.ts'
 import { checkInBackground, requestPauseMs } from '../../features/health/background.ts'
 import { postBrief } from '../../features/health/brief.ts'
@@ -25,6 +26,7 @@ export function startHealthChecks(runtime: Runtime, services: DispatchServices, 
   // The key exists during a round and for one interval after it, so more workers send no more requests.
   const checkIfDue = async (cluster: string): Promise<void> => {
     const key = `${prefix}:health-turn:${cluster}`
+    await capExpiry(redis, key, Math.max(turnMs, everyMs))
     const hasTurn = await redis.set(key, '1', 'PX', turnMs, 'NX')
     if (!hasTurn) return
 

@@ -1,5 +1,6 @@
 import { type Logger, LogLevel, webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
+import { steadyNow } from '../../core/time.ts'
 import type { Log } from '../cards.ts'
 import { SlackHealth } from './health.ts'
 import { SlackMembership } from './membership.ts'
@@ -48,8 +49,8 @@ export function openClients(options: SlackAccess & { names: { members: boolean; 
     edits: client(callWithinMs),
     interactive,
     health,
-    responses: new ResponseUrls(Date.now),
-    membership: new SlackMembership({ client: interactive, health, names, now: Date.now, log }),
+    responses: new ResponseUrls(steadyNow),
+    membership: new SlackMembership({ client: interactive, health, names, now: steadyNow, log }),
   }
 }
 

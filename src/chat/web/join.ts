@@ -1,6 +1,7 @@
 import { getConnInfo } from '@hono/node-server/conninfo'
 import { type Context, Hono } from 'hono'
 import { type Bilingual, fill, type Language, spoken } from '../../core/language.ts'
+import { steadyNow } from '../../core/time.ts'
 import { escaped, plainPage } from '../http/plain-page.ts'
 import { localesOf } from './api-fault.ts'
 import { formHeaders, type Sessions, sessionCookie, setSessionCookie } from './sign-in.ts'
@@ -105,9 +106,9 @@ function limitWrongPins(admit: Admit): (address: string, applicant: Applicant) =
   let countedSinceMs = 0
 
   return async (address, applicant) => {
-    if (Date.now() - countedSinceMs > 60_000) {
+    if (steadyNow() - countedSinceMs > 60_000) {
       wrongCounts.clear()
-      countedSinceMs = Date.now()
+      countedSinceMs = steadyNow()
     }
 
     const wrongCount = wrongCounts.get(address) ?? 0

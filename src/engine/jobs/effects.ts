@@ -263,7 +263,7 @@ export class Effects {
   }
 
   #waitFor<T>(find: () => Promise<T | undefined>, withinMs: number, signal = this.#options.signal) {
-    const { now, tempo = 1 } = this.#options.ports
+    const { steadyNow: now, tempo = 1 } = this.#options.ports
     return waitFor(find, { everyMs: checkEveryMs / tempo, withinMs }, { signal, now })
   }
 

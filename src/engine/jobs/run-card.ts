@@ -1,5 +1,6 @@
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import type { Field, Message, Progress } from '../../core/message.ts'
+import { steadyNow } from '../../core/time.ts'
 import type { WorkerWords } from '../../core/worker.ts'
 import { parseStep } from './journal.ts'
 import type { RunPorts } from './run-options.ts'
@@ -7,6 +8,8 @@ import { type JobRecord, jobCard, type View } from './runs.ts'
 
 /** The card of a running job changes at most this often. Chat platforms have limits of their own. */
 const updateEveryMs = 400
+/** A state replaces one of the same order. Earlier releases stored the time as the order, and this is above any time. */
+const lastCallWins = Number.MAX_SAFE_INTEGER
 
 /** The card of a running job: its current step and percent, the fields that the run adds, the last lines of its task. */
 export class RunCard {
@@ -121,7 +124,7 @@ export class RunCard {
       target,
       thread,
       language,
-      order: this.#ports.now(),
+      order: lastCallWins,
       message: { ...message, job: id, thread },
     }
     if (message.state === 'waiting' && !isReminder) line.mentions = [requester]
@@ -150,11 +153,11 @@ export class RunCard {
   /** Updates the card now, or as soon as `updateEveryMs` have passed since the last update. */
   #update(): void {
     if (this.#ended || this.#timer) return
-    const wait = Math.max(0, this.#updatedAt + updateEveryMs - this.#ports.now())
+    const wait = Math.max(0, this.#updatedAt + updateEveryMs - steadyNow())
     this.#timer = setTimeout(() => {
       this.#timer = undefined
       if (this.#ended) return
-      this.#updatedAt = this.#ports.now()
+      this.#updatedAt = steadyNow()
       this.#putRunning().catch(() => {})
     }, wait)
   }

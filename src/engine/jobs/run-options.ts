@@ -41,7 +41,10 @@ export interface RunPorts {
   explain(error: unknown): Refused | Unavailable | undefined
   /** What the last line of a failed task means, where that is known. */
   explainLine(line: string): { code: string; values?: Values } | undefined
+  /** The wall clock, for times that are stored. */
   now(): number
+  /** The clock for time limits. @default steadyNow */
+  steadyNow?: () => number
 }
 
 export interface RunOptions {

@@ -262,7 +262,7 @@ export class Run {
       // A retry runs under another id and may use what the failed run has claimed.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
       until: (read, { everyMs, withinMs }) =>
-        waitFor(read, { everyMs: everyMs / (ports.tempo ?? 1), withinMs }, { signal, now: ports.now }),
+        waitFor(read, { everyMs: everyMs / (ports.tempo ?? 1), withinMs }, { signal, now: ports.steadyNow }),
       follow: (name, upid) => this.#follow(name, upid),
       saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
       part: (place, job) => runPart(parent, place, job),

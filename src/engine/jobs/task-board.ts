@@ -1,6 +1,7 @@
 import { pause } from '../../core/pause.ts'
 import { redact } from '../../core/redact.ts'
 import type { TaskBoard, TaskState } from '../../proxmox/tasks/task-poller.ts'
+import { capLeaseLua } from '../store/clock-steps.ts'
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'
 
@@ -11,6 +12,7 @@ interface Tracked {
 
 /** KEYS lease; ARGV holder ttlMs. */
 const leaseScript = `
+${capLeaseLua}
 local holder = redis.call('GET', KEYS[1])
 if holder and holder ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])

@@ -1,5 +1,6 @@
 import { Unavailable } from '../../core/errors.ts'
 import { pause } from '../../core/pause.ts'
+import { steadyNow } from '../../core/time.ts'
 import { PveError, TruncatedReply } from '../../proxmox/errors.ts'
 
 /**
@@ -11,7 +12,7 @@ import { PveError, TruncatedReply } from '../../proxmox/errors.ts'
 export async function waitFor<T>(
   read: () => Promise<T | undefined>,
   times: { everyMs: number; withinMs: number },
-  { signal, now }: { signal: AbortSignal; now: () => number },
+  { signal, now = steadyNow }: { signal: AbortSignal; now?: (() => number) | undefined },
 ): Promise<T | undefined> {
   const deadlineMs = now() + times.withinMs
 

@@ -60,6 +60,9 @@ export function answerQuestions<Q, A>(
   return { close: () => worker.close(true) }
 }
 
+/** An answer that is further ahead was given before the clock was set back, so its age is unknown. */
+const maxHostSkewMs = 5 * 60_000
+
 const questionOptions = { removeOnComplete: true, removeOnFail: true, attempts: 3, backoff: 500 }
 
 /** Asks another process, or uses its last answer while that is fresh. */
@@ -100,7 +103,11 @@ export class RemoteAnswers<Q, A> {
   async #read(key: string): Promise<Sealed<A> | undefined> {
     const { redis, seal, now } = this.#installation
     const found = seal.unwrap<Sealed<A>>(this.#topic.queue, key, await redis.get(key))
-    return found && now() - found.at < this.#topic.freshMs ? found : undefined
+    if (!found) return undefined
+
+    const ageMs = now() - found.at
+    const isFromFuture = ageMs < -maxHostSkewMs
+    return ageMs < this.#topic.freshMs && !isFromFuture ? found : undefined
   }
 
   close = async (): Promise<void> => this.#queue?.close()

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { Secret } from '../../core/secret.ts'
+import { steadyNow } from '../../core/time.ts'
 import { BadReply, PveError } from '../errors.ts'
 import { parseReply } from '../replies/parse.ts'
 import { readAnswer } from './answer.ts'
@@ -90,7 +91,7 @@ async function sendWithoutSession(
   { endpoint, tls }: TrustedNode,
   request: Omit<Outgoing, 'url' | 'isSlow'>,
 ): Promise<Answer> {
-  const endpoints = new Endpoints([endpoint], Date.now)
+  const endpoints = new Endpoints([endpoint], steadyNow)
   const transport = createTransport({ cluster: endpoint, endpoints, tls, connectTimeoutMs: loginTimeoutMs })
   const deadline = startDeadline(loginTimeoutMs)
   try {

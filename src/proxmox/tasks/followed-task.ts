@@ -17,7 +17,7 @@ export interface TaskState {
   /** The newest lines, oldest first. */
   logTail: string[]
   logTotal: number
-  /** Milliseconds on our clock: since then its node does not answer, and everything else may be out of date. */
+  /** Milliseconds on the poller's clock: since then its node does not answer, and everything else may be out of date. */
   unknownSince?: number
 }
 
