@@ -4,7 +4,12 @@ import type { Language } from '../src/core/language.ts'
 import { commandButton, type Field } from '../src/core/message.ts'
 import { formatDuration, moment } from '../src/core/time.ts'
 import { describeUpsRisk, listUpsRisks } from '../src/features/power/nut/risks.ts'
-import { describeBattery, describeUpsFault, describeUpsSource } from '../src/features/power/nut/texts.ts'
+import {
+  describeBattery,
+  describeUpsFault,
+  describeUpsSource,
+  describeUpsWarning,
+} from '../src/features/power/nut/texts.ts'
 import type { UpsRule, UpsStatus } from '../src/features/power/power.ts'
 
 /** What the UPS reports now, and what Quorum does in a power cut. It does not ask Proxmox, so it answers while the nodes are off. */
@@ -24,12 +29,14 @@ export default defineCommand({
         status: 'Cluster status',
         unknown: 'The state of the UPS is unknown',
         unknownText: '{says} That does not mean that the power has failed. {hint}',
+        unknownInOutage: '{says} The last reading was on {when}: {source} {battery} {hint}',
         rule: 'In a power cut',
         ruleOn:
           'With {runtimeLeft} of battery left, or when the UPS reports it as low, Quorum counts down {countdown} and shuts the cluster down. A guest that still runs after {forceAfter} is stopped by force. Quorum starts the cluster again once the power has been back for {stableFor} and the battery has recovered.',
         ruleOff:
           'Quorum tells the channel, and shuts nothing down by itself. To change that, add this to the UPS in quorum.yaml: `shutdown: { runtimeLeft: 10m }`',
         ruleBlind: 'While the UPS cannot be read, Quorum begins no shutdown.',
+        ruleGoesOn: 'Silence does not hold the shutdown: a UPS that stays silent now counts as about to run out.',
         lastShutdown: 'Last shutdown of the cluster',
         measured: '{duration} with {count} guests, on {when}',
         notMeasured: 'none has been measured yet',
@@ -46,12 +53,15 @@ export default defineCommand({
         status: 'Estado del clúster',
         unknown: 'Se desconoce el estado del UPS',
         unknownText: '{says} Eso no significa que se haya ido la luz. {hint}',
+        unknownInOutage: '{says} La última lectura fue el {when}: {source} {battery} {hint}',
         rule: 'En un corte de energía',
         ruleOn:
           'Con {runtimeLeft} de batería restante, o cuando el UPS avisa que está baja, Quorum hace una cuenta regresiva de {countdown} y apaga el clúster. Un guest que siga en ejecución después de {forceAfter} se detiene a la fuerza. Quorum inicia otra vez el clúster cuando la energía lleva {stableFor} de vuelta y la batería se ha recuperado.',
         ruleOff:
           'Quorum avisa en el canal y no apaga nada por su cuenta. Para cambiarlo, agrega esto al UPS en quorum.yaml: `shutdown: { runtimeLeft: 10m }`',
         ruleBlind: 'Mientras no pueda leer el UPS, Quorum no inicia ningún apagado.',
+        ruleGoesOn:
+          'El silencio no detiene el apagado: si el UPS sigue sin responder, se considera a punto de agotarse.',
         lastShutdown: 'Último apagado del clúster',
         measured: '{duration} con {count} guests, el {when}',
         notMeasured: 'aún no se ha medido ninguno',
@@ -76,7 +86,11 @@ export default defineCommand({
     const { power } = services
     const { language } = asker
 
-    const [reading, record] = await Promise.all([power.readUps(cluster), power.readShutdown(cluster)])
+    const [reading, record, { outage }] = await Promise.all([
+      power.readUps(cluster),
+      power.readShutdown(cluster),
+      power.readUpsState(cluster),
+    ])
     if (reading.state === 'not-configured') {
       return answer({ title: say('none'), text: say('noneText'), actions: [commandButton('status', say('status'))] })
     }
@@ -86,8 +100,13 @@ export default defineCommand({
     const status = reading.state === 'read' ? reading : undefined
     const risks = listUpsRisks({ status, rule, lastShutdownMs: measured?.durationMs })
 
-    const warnings = risks.map((risk) => describeUpsRisk(risk, language))
-    if (rule && !status) warnings.unshift(say('ruleBlind'))
+    const wasOnBattery = outage?.status.source === 'battery'
+    const hasGivenUp = outage?.stage === 'aborted' || outage?.stage === 'shutdown-failed'
+    const actsInSilence = wasOnBattery && !outage.isStatusOutdated && !hasGivenUp
+
+    const warnings = (status?.warnings ?? []).map((warning) => describeUpsWarning(warning, language))
+    if (rule && !status) warnings.push(say(actsInSilence ? 'ruleGoesOn' : 'ruleBlind'))
+    warnings.push(...risks.map((risk) => describeUpsRisk(risk, language)))
 
     const lastShutdown = measured
       ? say('measured', {
@@ -102,15 +121,25 @@ export default defineCommand({
       { name: say('lastShutdown'), value: lastShutdown },
     ]
 
-    if (reading.state === 'unknown') {
-      const text = say('unknownText', describeUpsFault(reading.fault, language))
-      return answer({ title: say('unknown'), state: 'stale', text, fields })
-    }
-
-    const isOnBattery = reading.source === 'battery'
-    const isWell = !isOnBattery && !reading.isBatteryLow && risks.length === 0
+    const isOnBattery = status ? status.source === 'battery' : wasOnBattery
     const isClusterDown = record?.phase === 'down'
     const actions = isOnBattery && !isClusterDown ? [commandButton('cluster shutdown', say('shutDown'))] : []
+
+    if (reading.state === 'unknown') {
+      const fault = describeUpsFault(reading.fault, language)
+      if (!wasOnBattery)
+        return answer({ title: say('unknown'), state: 'stale', text: say('unknownText', fault), fields })
+
+      const text = say('unknownInOutage', {
+        ...fault,
+        when: moment(outage.readAtMs, asker),
+        source: describeUpsSource(outage.status, language),
+        battery: describeBattery(outage.status, language),
+      })
+      return answer({ title: say('unknown'), state: 'warning', text, fields, actions })
+    }
+
+    const isWell = !isOnBattery && !reading.isBatteryLow && warnings.length === 0
     return answer({ ...describeStatus(reading, language), state: isWell ? 'ok' : 'warning', fields, actions })
   },
 })

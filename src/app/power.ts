@@ -1,7 +1,10 @@
 import type { Config } from '../config.ts'
 import { readNutUps } from '../features/power/nut/client.ts'
+import { judgeReading } from '../features/power/nut/judge.ts'
+import { UpsObserver } from '../features/power/nut/observer.ts'
 import type { OwnPlace, Power, UpsReading } from '../features/power/power.ts'
 import { ShutdownStore } from '../features/power/shutdown-store.ts'
+import { UpsStore } from '../features/power/ups/ups-store.ts'
 import type { Runtime } from './runtime.ts'
 
 type Cluster = Config['clusters'][number]
@@ -9,13 +12,27 @@ type Cluster = Config['clusters'][number]
 /** Connects `cluster shutdown` and `cluster start` to their record, to the UPS and to the configuration. */
 export function openPower({ config, queueRedis, prefix, seal }: Runtime): Power {
   const shutdowns = new ShutdownStore(queueRedis, prefix, seal)
+  const upsStates = new UpsStore(queueRedis, prefix, seal)
   const findCluster = (name: string) => config.clusters.find((cluster) => cluster.name === name)
+  const findUpsRule = (cluster: string) => findCluster(cluster)?.ups?.shutdown
+
+  async function readUps(cluster: string): Promise<UpsReading> {
+    const reading = await readUpsOf(findCluster(cluster))
+    if (reading.state === 'not-configured') return reading
+
+    // Only the monitor follows the UPS, so this reader has witnessed nothing and goes by what is stored.
+    const state = await upsStates.read(cluster)
+    const witnessed = new UpsObserver().recall()
+    return judgeReading(state, { reading, witnessed, rule: findUpsRule(cluster), nowMs: Date.now() })
+  }
 
   return {
     readShutdown: (cluster) => shutdowns.readNewest(cluster),
     saveShutdown: (cluster, record) => shutdowns.save(cluster, record),
-    readUps: (cluster) => readUpsOf(findCluster(cluster)),
-    findUpsRule: (cluster) => findCluster(cluster)?.ups?.shutdown,
+    readUps,
+    readRawUps: (cluster) => readUpsOf(findCluster(cluster)),
+    readUpsState: (cluster) => upsStates.read(cluster),
+    findUpsRule,
     findOwnPlace: (cluster) => toOwnPlace(findCluster(cluster)?.runsQuorumOn),
   }
 }

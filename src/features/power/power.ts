@@ -1,5 +1,6 @@
 /** What commands and workers know about the power of a cluster. */
 import type { ShutdownRecord } from './shutdown-record.ts'
+import type { UpsState } from './ups/outage.ts'
 
 /** What a UPS reports. Not every model measures its charge and its runtime. */
 export interface UpsStatus {
@@ -9,8 +10,39 @@ export interface UpsStatus {
   isBatteryLow: boolean
   /** NUT has announced that the UPS will cut its output (FSD). That counts as a low battery, whatever the mains do. */
   isForcedShutdown?: boolean
+  /** That announcement was somebody's order while the mains were there, so the power has not failed. */
+  isOrderedOnMains?: boolean
   chargePercent?: number
   runtimeSeconds?: number
+  warnings?: UpsWarning[]
+  thresholds?: UpsThresholds
+}
+
+/** Something that a person should look at, and that shuts nothing down. */
+export interface UpsWarning {
+  kind:
+    | 'replace-battery'
+    | 'bypass'
+    | 'overload'
+    | 'output-off'
+    | 'discharging'
+    | 'forced-flag'
+    | 'alarm'
+    | 'unfamiliar'
+  /** The text of the alarm, or the unfamiliar words. */
+  detail?: string
+}
+
+/** When the UPS calls its battery low, at which NUT's `upsmon` begins a shutdown of its own. */
+export interface UpsThresholds {
+  /** `battery.runtime.low` */
+  lowRuntimeSeconds?: number
+  /** `battery.charge.low` */
+  lowChargePercent?: number
+  /** `ups.delay.shutdown`: from NUT's command until the output is cut. */
+  offDelaySeconds?: number
+  /** `driver.flag.ignorelb`: the driver applies the two thresholds itself, whatever the device says. */
+  ignoresDeviceLow?: boolean
 }
 
 /** Why a UPS gave no status. None of these means that the power has failed. */
@@ -18,7 +50,8 @@ export type UpsFault = 'unreachable' | 'stale' | 'no-driver' | 'unknown-ups' | '
 
 export type UpsReading =
   | { state: 'not-configured' }
-  | { state: 'unknown'; fault: UpsFault }
+  /** `presumed`: the UPS fell silent on battery, and the shutdown goes on with this status. */
+  | { state: 'unknown'; fault: UpsFault; presumed?: UpsStatus }
   | ({ state: 'read' } & UpsStatus)
 
 /** The rule in quorum.yaml that shuts a cluster down on battery. */
@@ -39,8 +72,12 @@ export interface Power {
   readShutdown(cluster: string): Promise<ShutdownRecord | undefined>
   saveShutdown(cluster: string, record: ShutdownRecord): Promise<void>
 
-  /** Asks the UPS now. It answers within a few seconds and does not throw. */
+  /** Asks the UPS now, and judges its answer as the monitor does. A silent UPS takes a few seconds. */
   readUps(cluster: string): Promise<UpsReading>
+  /** The answer alone, in which `FSD` is only a warning. It needs no Redis and does not throw. */
+  readRawUps(cluster: string): Promise<UpsReading>
+  /** What the monitor has stored. It does not ask the UPS. */
+  readUpsState(cluster: string): Promise<UpsState>
   /** There is none unless quorum.yaml turns it on. */
   findUpsRule(cluster: string): UpsRule | undefined
   findOwnPlace(cluster: string): OwnPlace

@@ -33,7 +33,7 @@ function updateCharge(sim: SimCluster): SimUps {
 
 /** Begins with the mains on and a full battery. A reset of the cluster calls it again, since that cancels all timers. */
 export function runUps(sim: SimCluster): void {
-  Object.assign(findUps(sim), { mains: 'on', replies: 'fresh', charge: 1, updatedAt: sim.clock.now() })
+  Object.assign(findUps(sim), { mains: 'on', replies: 'fresh', variables: {}, charge: 1, updatedAt: sim.clock.now() })
 
   const tick = (): void => {
     updateCharge(sim)
@@ -45,14 +45,16 @@ export function runUps(sim: SimCluster): void {
 export interface UpsChange {
   mains?: SimUps['mains'] | undefined
   replies?: SimUps['replies'] | undefined
+  variables?: SimUps['variables']
   /** Sets the charge so that the battery lasts this long with the nodes that are on now. */
   runtimeSeconds?: number | undefined
 }
 
-export function changeUps(sim: SimCluster, { mains, replies, runtimeSeconds }: UpsChange): void {
+export function changeUps(sim: SimCluster, { mains, replies, variables, runtimeSeconds }: UpsChange): void {
   const ups = updateCharge(sim)
   ups.mains = mains ?? ups.mains
   ups.replies = replies ?? ups.replies
+  ups.variables = variables ?? ups.variables
   if (runtimeSeconds !== undefined) ups.charge = (runtimeSeconds * measureLoad(sim)) / ups.fullRuntimeSeconds
 
   updateCharge(sim)

@@ -14,6 +14,8 @@ export interface SimUps extends UpsSettings {
   mains: 'on' | 'off'
   /** `stale`: NUT's driver has lost the device. `silent`: the server takes connections and says nothing. */
   replies: 'fresh' | 'stale' | 'silent'
+  /** They replace or add to the variables that the model computes, to play a device's own words such as `OL DISCHRG`. */
+  variables?: Record<string, string> | undefined
   /** From 0 to 1, at the simulated time `updatedAt`. */
   charge: number
   updatedAt: number

@@ -60,13 +60,14 @@ function answer(sim: SimCluster, ups: SimUps, line: string): string[] {
   if (ups.replies === 'stale') return ['ERR DATA-STALE']
 
   const { chargePercent, runtimeSeconds } = measureUps(sim)
-  return [
-    `BEGIN LIST VAR ${name}`,
-    `VAR ${name} battery.charge "${chargePercent}"`,
-    `VAR ${name} battery.runtime "${runtimeSeconds}"`,
-    `VAR ${name} ups.status "${listStatusWords(ups, runtimeSeconds).join(' ')}"`,
-    `END LIST VAR ${name}`,
-  ]
+  const variables = {
+    'battery.charge': chargePercent,
+    'battery.runtime': runtimeSeconds,
+    'ups.status': listStatusWords(ups, runtimeSeconds).join(' '),
+    ...ups.variables,
+  }
+  const lines = Object.entries(variables).map(([key, value]) => `VAR ${name} ${key} ${JSON.stringify(String(value))}`)
+  return [`BEGIN LIST VAR ${name}`, ...lines, `END LIST VAR ${name}`]
 }
 
 function listStatusWords(ups: SimUps, runtimeSeconds: number): string[] {

@@ -1,42 +1,141 @@
-/** Decides what the variables of a UPS mean. What is contradictory or absurd is unknown, so that it shuts nothing down. */
-import type { UpsReading, UpsStatus } from '../power.ts'
+/**
+ * Decides what the variables of a UPS mean, from one reply alone. `ups.status` is a list of words, such as `OB DISCHRG LB`, which NUT
+ * documents under "Status data" in its developer guide. Devices combine them freely, and a contradiction counts as running on battery.
+ * Whether `FSD` is an order depends on what came before: see judge.ts.
+ */
+import { quote } from '../../../core/evidence/observed.ts'
+import type { UpsReading, UpsStatus, UpsThresholds, UpsWarning } from '../power.ts'
+
+type Variables = ReadonlyMap<string, string>
+type Sign = 'mains' | 'battery' | 'low' | 'charging' | 'discharging' | 'calibrating' | 'waiting'
+
+/** What each word says of the power, and what it warns of. Some drivers send `BYPASS`, `TRIM` or `BOOST` in place of `OL`. */
+const statusWords = new Map<string, { sign?: Sign; warning?: UpsWarning['kind'] }>([
+  ['OL', { sign: 'mains' }],
+  ['OB', { sign: 'battery' }],
+  ['LB', { sign: 'low' }],
+  ['HB', {}],
+  ['RB', { warning: 'replace-battery' }],
+  ['CHRG', { sign: 'charging' }],
+  ['DISCHRG', { sign: 'discharging' }],
+  ['BYPASS', { sign: 'mains', warning: 'bypass' }],
+  ['CAL', { sign: 'calibrating' }],
+  ['OFF', { warning: 'output-off' }],
+  ['OVER', { warning: 'overload' }],
+  ['TRIM', { sign: 'mains' }],
+  ['BOOST', { sign: 'mains' }],
+  ['FSD', { warning: 'forced-flag' }],
+  ['ALARM', { warning: 'alarm' }],
+  // The server says this until the driver has sent its first data.
+  ['WAIT', { sign: 'waiting' }],
+  // These are not in NUT's list. Some drivers send them for a mode that saves energy, and for a self-test.
+  ['ECO', {}],
+  ['TEST', {}],
+])
 
 /** Drivers report huge numbers where a device has no estimate. */
 const longestRuntimeSeconds = 7 * 86_400
+/** A dead line can show a few volts, and no grid has less than 100. */
+const lowestMainsVolts = 50
+const highestMainsVolts = 1000
+/** A battery that is kept full may stay a little below 100 %. */
+const fullChargePercent = 95
 
-export function interpretVariables(variables: ReadonlyMap<string, string>): UpsReading {
-  const reading = interpretStatus(new Set(variables.get('ups.status')?.toUpperCase().split(/\s+/)))
-  if (reading.state !== 'read') return reading
+interface Clues {
+  words: ReadonlySet<string>
+  signs: ReadonlySet<Sign | undefined>
+  input: 'live' | 'dead' | 'not-measured'
+  /** Some models say `DISCHRG` all day, so that word counts only once the battery has lost charge. */
+  isDraining: boolean
+}
 
+export function interpretVariables(variables: Variables): UpsReading {
   const chargePercent = parseMeasure(variables.get('battery.charge'), 100)
-  if (chargePercent !== undefined) reading.chargePercent = chargePercent
+  const clues = collectClues(variables, chargePercent)
+  const source = findSource(clues)
+  if (clues.signs.has('waiting') && source !== 'battery') return { state: 'unknown', fault: 'stale' }
+  if (source === undefined) return { state: 'unknown', fault: clues.words.has('OFF') ? 'switched-off' : 'unreadable' }
+
+  const status: UpsStatus = { source, isBatteryLow: clues.signs.has('low') }
+  if (chargePercent !== undefined) status.chargePercent = chargePercent
 
   // A battery that is really at its end is also low. Without that word, 0 comes from a device that does not measure.
   const runtimeSeconds = parseMeasure(variables.get('battery.runtime'), longestRuntimeSeconds)
-  const isPlaceholder = runtimeSeconds === 0 && !reading.isBatteryLow
-  if (runtimeSeconds !== undefined && !isPlaceholder) reading.runtimeSeconds = runtimeSeconds
+  const isPlaceholder = runtimeSeconds === 0 && !status.isBatteryLow
+  if (runtimeSeconds !== undefined && !isPlaceholder) status.runtimeSeconds = runtimeSeconds
 
-  return reading
+  const warnings = listWarnings(clues, source, quote(variables.get('ups.alarm') ?? ''))
+  if (warnings.length > 0) status.warnings = warnings
+
+  const thresholds = readThresholds(variables)
+  if (Object.keys(thresholds).length > 0) status.thresholds = thresholds
+
+  return { state: 'read', ...status }
 }
 
-/** NUT demands that clients accept words which they do not know. */
-function interpretStatus(words: ReadonlySet<string>): UpsReading {
-  // After a forced shutdown the UPS cuts its output, even if the mains are back by then.
-  if (words.has('FSD')) return { state: 'read', source: 'battery', isBatteryLow: true, isForcedShutdown: true }
-  if (words.has('OFF')) return { state: 'unknown', fault: 'switched-off' }
-  // The server says this until the driver has sent its first data.
-  if (words.has('WAIT')) return { state: 'unknown', fault: 'stale' }
+function collectClues(variables: Variables, chargePercent: number | undefined): Clues {
+  const words = new Set(variables.get('ups.status')?.toUpperCase().match(/\S+/g))
+  const signs = new Set([...words].map((word) => statusWords.get(word)?.sign))
 
-  const source = findSource(words)
-  if (source === undefined) return { state: 'unknown', fault: 'unreadable' }
-  return { state: 'read', source, isBatteryLow: words.has('LB') }
+  // NUT is replacing `CHRG` and `DISCHRG` with this variable.
+  const charger = variables.get('battery.charger.status')
+  if (charger === 'charging' || charger === 'discharging') signs.add(charger)
+
+  const hasLostCharge = chargePercent === undefined ? signs.has('low') : chargePercent < fullChargePercent
+  const isDraining = signs.has('discharging') && !signs.has('charging') && hasLostCharge
+  return { words, signs, input: judgeInput(variables), isDraining }
 }
 
-function findSource(words: ReadonlySet<string>): UpsStatus['source'] | undefined {
-  if (words.has('CAL')) return 'calibration'
-  if (words.has('OL') === words.has('OB')) return undefined
-  return words.has('OB') ? 'battery' : 'mains'
+function judgeInput(variables: Variables): Clues['input'] {
+  const volts = parseMeasure(variables.get('input.voltage'), highestMainsVolts)
+  if (volts === undefined) return 'not-measured'
+  return volts < lowestMainsVolts ? 'dead' : 'live'
 }
+
+function findSource({ words, signs, input, isDraining }: Clues): UpsStatus['source'] | undefined {
+  // Some CyberPower models report a cut as `OL DISCHRG`, and the mains can fail in a calibration. A plain `OL` outweighs 0 V.
+  const isLowWithoutMains = signs.has('low') && !signs.has('mains')
+  const usesBattery = signs.has('battery') || signs.has('discharging') || signs.has('calibrating') || isLowWithoutMains
+  if (usesBattery && input === 'dead') return 'battery'
+
+  if (signs.has('calibrating')) return 'calibration'
+  if (signs.has('battery') || (isDraining && input === 'not-measured')) return 'battery'
+  if (signs.has('mains')) return 'mains'
+
+  // An order must not be lost because it comes without a word on the line.
+  if (words.has('FSD')) return input === 'dead' || signs.has('low') ? 'battery' : 'mains'
+  return undefined
+}
+
+function listWarnings({ words, isDraining }: Clues, source: UpsStatus['source'], alarm: string): UpsWarning[] {
+  const kinds = new Set([...words].flatMap((word) => statusWords.get(word)?.warning ?? []))
+  // An Eaton says `OB OFF` while it feeds its load.
+  if (source !== 'mains') kinds.delete('output-off')
+  if (source === 'mains' && isDraining) kinds.add('discharging')
+
+  const warnings = [...kinds].map(
+    (kind): UpsWarning => (kind === 'alarm' ? { kind, detail: alarm || 'ALARM' } : { kind }),
+  )
+  const unfamiliar = [...words].filter((word) => !statusWords.has(word))
+  if (unfamiliar.length > 0) warnings.push({ kind: 'unfamiliar', detail: quote(unfamiliar.join(' ')) })
+  return warnings
+}
+
+function readThresholds(variables: Variables): UpsThresholds {
+  const lowRuntimeSeconds = parseMeasure(variables.get('battery.runtime.low'), longestRuntimeSeconds)
+  const lowChargePercent = parseMeasure(variables.get('battery.charge.low'), 100)
+  const offDelaySeconds = parseMeasure(variables.get('ups.delay.shutdown'), longestRuntimeSeconds)
+
+  const thresholds: UpsThresholds = {}
+  if (lowRuntimeSeconds !== undefined) thresholds.lowRuntimeSeconds = lowRuntimeSeconds
+  if (lowChargePercent !== undefined) thresholds.lowChargePercent = lowChargePercent
+  if (offDelaySeconds !== undefined) thresholds.offDelaySeconds = offDelaySeconds
+  if (variables.has('driver.flag.ignorelb')) thresholds.ignoresDeviceLow = true
+  return thresholds
+}
+
+export const hasWarning = ({ warnings = [] }: UpsStatus, kind: UpsWarning['kind']): boolean =>
+  warnings.some((warning) => warning.kind === kind)
 
 /** Drivers write `100`, `100.0` or `095`. */
 function parseMeasure(text: string | undefined, most: number): number | undefined {

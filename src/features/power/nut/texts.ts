@@ -1,7 +1,7 @@
 /** The one wording of what a UPS reports, for every card that tells of it. */
 import { type Bilingual, fill, type Language } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
-import type { UpsFault, UpsStatus } from '../power.ts'
+import type { UpsFault, UpsStatus, UpsWarning } from '../power.ts'
 
 const en = {
   sources: {
@@ -16,6 +16,19 @@ const en = {
     charge: 'The battery is at {percent} %; the UPS does not say how long it lasts.',
     neither: 'The UPS does not say how long its battery lasts.',
     low: 'The UPS reports it as low.',
+  },
+  warnings: {
+    'replace-battery': 'The battery is worn out (RB) and may last far less than the UPS says. Replace it.',
+    bypass: 'The UPS is in bypass (BYPASS), so its battery protects nothing. Switch it back to normal operation.',
+    overload: 'The UPS is overloaded (OVER) and may switch off in a power cut. Take some load off it.',
+    'output-off':
+      'The UPS reports that its output is off (OFF). For some seconds, that is a self-test; otherwise check that it feeds this cluster.',
+    discharging:
+      'The battery is discharging (DISCHRG) although the UPS measures mains power. Unless it is testing itself, check its input.',
+    'forced-flag':
+      "NUT's flag for a forced shutdown (FSD) is set, and Quorum begins no shutdown for it. If it was set just now, the UPS may still cut the power. Otherwise it is left over: restart upsd to clear it.",
+    alarm: 'The UPS has an alarm: `{detail}`. Look at its display.',
+    unfamiliar: 'The UPS reports `{detail}`, which Quorum does not know. Look it up in the manual of its NUT driver.',
   },
   faults: {
     unreachable: {
@@ -64,6 +77,19 @@ const texts: Bilingual<typeof en> = {
       charge: 'La batería está al {percent} %; el UPS no dice cuánto dura.',
       neither: 'El UPS no dice cuánto dura su batería.',
       low: 'El UPS avisa que está baja.',
+    },
+    warnings: {
+      'replace-battery': 'La batería está gastada (RB) y puede durar mucho menos de lo que dice el UPS. Cámbiala.',
+      bypass: 'El UPS está en bypass (BYPASS), así que su batería no protege nada. Regrésalo al modo normal.',
+      overload: 'El UPS está sobrecargado (OVER) y puede apagarse en un corte de energía. Quítale carga.',
+      'output-off':
+        'El UPS informa que su salida está apagada (OFF). Por unos segundos, es una autoprueba; si no, revisa que alimente este clúster.',
+      discharging:
+        'La batería se descarga (DISCHRG) aunque el UPS mide energía de la red. Si no es una autoprueba, revisa su entrada.',
+      'forced-flag':
+        'La marca de apagado forzado de NUT (FSD) está puesta, y Quorum no inicia un apagado por ella. Si se acaba de poner, el UPS aún puede cortar la energía. Si no, quedó de antes: reinicia upsd para quitarla.',
+      alarm: 'El UPS tiene una alarma: `{detail}`. Mira su pantalla.',
+      unfamiliar: 'El UPS informa `{detail}`, que Quorum no conoce. Búscalo en el manual de su controlador de NUT.',
     },
     faults: {
       unreachable: {
@@ -118,6 +144,10 @@ function nameMeasures({ chargePercent, runtimeSeconds }: UpsStatus): 'both' | 'r
   if (runtimeSeconds === undefined) return chargePercent === undefined ? 'neither' : 'charge'
   return chargePercent === undefined ? 'runtime' : 'both'
 }
+
+/** What is wrong, and what to do about it. */
+export const describeUpsWarning = ({ kind, detail }: UpsWarning, language: Language): string =>
+  fill(texts[language].warnings[kind], { detail })
 
 /** Why there is no reading, and what to check. */
 export const describeUpsFault = (fault: UpsFault, language: Language): { says: string; hint: string } =>

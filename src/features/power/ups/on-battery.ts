@@ -20,6 +20,9 @@ export function decideOnBattery(outage: Outage, facts: Facts): Stage {
   if (outage.notices['mains-back']) outage.notices['mains-lost-again'] ??= { atMs: nowMs }
 
   const obstacle = findObstacle(outage, facts)
+  const hasShutDown = outage.tryCount > 0 && facts.record?.phase === 'down' && hasSucceeded(outage.order)
+  if (obstacle === 'down' || hasShutDown) outage.isStatusOutdated = true
+
   if (obstacle || !rule) {
     pauseCountdown(outage, nowMs)
     if (obstacle === 'down' && facts.record?.orderedBy === 'person') outage.owesStart = false
@@ -27,9 +30,14 @@ export function decideOnBattery(outage: Outage, facts: Facts): Stage {
     return obstacle ?? 'no-rule'
   }
 
-  if (facts.reading.state === 'unknown') return holdInSilence(outage, nowMs)
+  if (needsNewReason(outage, facts)) {
+    pauseCountdown(outage, nowMs)
+    return 'watching'
+  }
   return followRule(outage, rule, facts)
 }
+
+const hasSucceeded = (order: Outage['order']): boolean => order?.end?.state === 'ok' || order?.end?.state === 'warning'
 
 /** Why the rule orders nothing, whatever the battery says. */
 function findObstacle({ order, abortedBy, tryCount }: Outage, facts: Facts): Stage | undefined {
@@ -52,10 +60,21 @@ function isClusterDown({ record, clusterSeenAtMs, nowMs }: Facts): boolean {
   return clusterSeenAtMs < lastCommandAtMs + poweringOffMs
 }
 
-/** The rule cannot protect a cluster whose UPS is silent, so a person has to. */
-function holdInSilence(outage: Outage, nowMs: number): Stage {
-  if (Math.abs(nowMs - outage.readAtMs) >= silenceGraceMs) outage.page ??= { state: 'due' }
-  return outage.stage === 'counting' || outage.stage === 'shutdown-retry' ? outage.stage : 'watching'
+/** As for upsmon, a UPS that was on battery and stays silent is critical. */
+const isDead = ({ silentSinceMs }: Outage, nowMs: number): boolean =>
+  silentSinceMs !== undefined && nowMs - silentSinceMs >= silenceGraceMs
+
+/** What is remembered must not shut down a cluster that has come back. After a restart, `upsd` also gets time to come up. */
+function needsNewReason(outage: Outage, { reading, nowMs }: Facts): boolean {
+  if (reading.state === 'read') return false
+  if (outage.isStatusOutdated) return true
+  return outage.countdown?.state === 'lost' && !isDead(outage, nowMs)
+}
+
+/** NUT's own shutdown has begun, or has already taken `upsd` with it. The UPS is about to cut its output. */
+function hasNoTimeLeft({ status, isStatusOutdated }: Outage, { reading }: Facts): boolean {
+  if (status.isOrderedOnMains || isStatusOutdated) return false
+  return status.isForcedShutdown === true || (status.isBatteryLow && reading.state === 'unknown')
 }
 
 function followRule(outage: Outage, rule: UpsRule, facts: Facts): Stage {
@@ -63,7 +82,7 @@ function followRule(outage: Outage, rule: UpsRule, facts: Facts): Stage {
   const failedAtMs = outage.tryCount > 0 && outage.order?.end?.state === 'failed' ? outage.order.end.atMs : undefined
 
   // A failed shutdown may have stopped guests, which lengthens the runtime. It is repeated all the same.
-  if (!isCritical(outage.status, rule) && failedAtMs === undefined) {
+  if (!isCritical(outage.status, rule) && !isDead(outage, nowMs) && failedAtMs === undefined) {
     delete outage.criticalSinceMs
     pauseCountdown(outage, nowMs)
     return 'watching'
@@ -71,10 +90,11 @@ function followRule(outage: Outage, rule: UpsRule, facts: Facts): Stage {
 
   outage.criticalSinceMs ??= nowMs
   const waitingStage = failedAtMs === undefined ? 'watching' : 'shutdown-retry'
-  if (nowMs - outage.criticalSinceMs < confirmMs)
-    return outage.countdown?.state === 'running' ? 'counting' : waitingStage
+  const isUrgent = hasNoTimeLeft(outage, facts)
+  const isConfirmed = isUrgent || outage.isOrderedOnMains || nowMs - outage.criticalSinceMs >= confirmMs
+  if (!isConfirmed) return outage.countdown?.state === 'running' ? 'counting' : waitingStage
 
-  const endsAtMs = findCountdownEnd(outage, rule, facts)
+  const endsAtMs = isUrgent ? nowMs : findCountdownEnd(outage, rule, facts)
   outage.page ??= { state: 'due' }
   if (nowMs < endsAtMs) {
     outage.countdown = { state: 'running', endsAtMs }
@@ -87,6 +107,7 @@ function followRule(outage: Outage, rule: UpsRule, facts: Facts): Stage {
 
   placeOrder(outage, 'shutdown', nowMs)
   outage.owesStart = true
+  delete outage.criticalSinceMs
   return 'shutting-down'
 }
 
@@ -103,7 +124,7 @@ function findCountdownEnd({ countdown, status }: Outage, rule: UpsRule, { record
     case 'lost': {
       const shutdownMs = (record?.lastMeasured?.durationMs ?? rule.forceAfterMs) + nodeReserveSeconds * 1000
       const hasTime = !status.isBatteryLow && (status.runtimeSeconds ?? Infinity) * 1000 > rule.countdownMs + shutdownMs
-      return hasTime ? nowMs + rule.countdownMs : nowMs
+      return hasTime || status.isOrderedOnMains ? nowMs + rule.countdownMs : nowMs
     }
     default:
       return nowMs + rule.countdownMs

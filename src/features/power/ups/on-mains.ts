@@ -1,7 +1,8 @@
 /** The rule once the mains are back: when the outage is over, and when it orders the start. */
+import { hasWarning } from '../nut/status.ts'
 import type { UpsRule } from '../power.ts'
 import { isCritical, pauseCountdown, placeOrder } from './on-battery.ts'
-import { chargeWaitMs, defaultStableForMs, type Facts, type Outage, type Stage } from './outage.ts'
+import { chargeWaitMs, defaultStableForMs, type Facts, type ForcedFlag, type Outage, type Stage } from './outage.ts'
 
 /** The return of the mains is announced after this time, so that a flicker announces nothing. */
 const announceAfterMs = 10_000
@@ -10,7 +11,7 @@ const startTriesAllowed = 2
 const retryAfterMs = 60_000
 
 /** Changes the outage, which is the caller's own copy, and returns its stage. */
-export function decideOnMains(outage: Outage, facts: Facts): Stage {
+export function decideOnMains(outage: Outage, facts: Facts, flag: ForcedFlag | undefined): Stage {
   const { rule, record, nowMs } = facts
   const { order } = outage
   pauseCountdown(outage, nowMs)
@@ -18,7 +19,8 @@ export function decideOnMains(outage: Outage, facts: Facts): Stage {
   // Only a fresh reading shows that the mains are still there.
   const stableMs = facts.reading.state === 'read' ? nowMs - (outage.stableSinceMs ?? nowMs) : -1
   const isStable = stableMs >= (rule?.stableForMs ?? defaultStableForMs)
-  if (isStable || stableMs >= announceAfterMs) outage.notices['mains-back'] ??= { atMs: outage.mainsBackAtMs ?? nowMs }
+  const isNews = !outage.isOrderedOnMains && (isStable || stableMs >= announceAfterMs)
+  if (isNews) outage.notices['mains-back'] ??= { atMs: outage.mainsBackAtMs ?? nowMs }
   if (isStable && outage.notices['mains-lost-again']) outage.notices['mains-stable'] ??= { atMs: nowMs }
 
   if (order && !order.end) return order.kind === 'start' ? 'starting' : 'awaits-job'
@@ -29,7 +31,7 @@ export function decideOnMains(outage: Outage, facts: Facts): Stage {
 
   const isOwed = isWorkLeft && outage.owesStart && record.orderedBy === 'ups'
   if (!isOwed || !rule) {
-    if (!isStable) return 'mains-back'
+    if (!isStable && !outage.isOrderedOnMains) return 'mains-back'
     return record?.phase === 'down' && facts.clusterSeenAtMs === undefined ? 'left-to-person' : 'over'
   }
 
@@ -42,7 +44,7 @@ export function decideOnMains(outage: Outage, facts: Facts): Stage {
   }
 
   if (!isStable) return 'awaits-stable'
-  if (needsCharge(outage, rule, stableMs)) return 'awaits-charge'
+  if (mustWaitForUps(outage, rule, stableMs, flag)) return 'awaits-charge'
 
   placeOrder(outage, 'start', nowMs)
   return 'starting'
@@ -55,8 +57,14 @@ function giveUpStart(outage: Outage, nowMs: number): Stage {
   return outage.order?.end?.state === 'failed' ? 'start-failed' : 'start-incomplete'
 }
 
-/** A cluster that starts on an empty battery would crash with the next failure. */
-function needsCharge({ status }: Outage, rule: UpsRule, stableMs: number): boolean {
-  if (status.isBatteryLow) return true
-  return isCritical(status, rule) && stableMs < rule.stableForMs + chargeWaitMs
+/**
+ * A cluster that starts on an empty battery would crash with the next failure. After a forced shutdown, the UPS cuts its output even with
+ * the mains back; that restarts `upsd` and clears the flag.
+ */
+function mustWaitForUps({ status }: Outage, rule: UpsRule, stableMs: number, flag: ForcedFlag | undefined): boolean {
+  if (hasWarning(status, 'output-off') || (status.isBatteryLow && status.chargePercent !== 100)) return true
+
+  // Some models call a full battery low, and a flag can stay for ever.
+  const isInDoubt = isCritical(status, rule) || flag === 'settled'
+  return isInDoubt && stableMs < rule.stableForMs + chargeWaitMs
 }

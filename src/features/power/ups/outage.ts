@@ -1,7 +1,7 @@
 /** What Quorum remembers about the UPS of a cluster. `advance` (ups-state.ts) says how it changes. */
 import type { Identity } from '../../../core/roles.ts'
 import type { JobView } from '../../../core/worker.ts'
-import type { UpsFault, UpsReading, UpsRule, UpsStatus } from '../power.ts'
+import type { UpsFault, UpsReading, UpsRule, UpsStatus, UpsWarning } from '../power.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 
 export interface UpsState {
@@ -9,8 +9,27 @@ export interface UpsState {
   version: number
   outage?: Outage
   silence?: Silence
+  alerts?: WarningAlert[]
+  forcedFlag?: ForcedFlag
   /** The outage for which the external pager may have an open alert. */
   pagerAlert?: { outageBeganAtMs: number; isAccepted: boolean }
+}
+
+/**
+ * What NUT's flag `FSD` means while it is set. The first two are orders to shut down. `settled`: the order was carried out or aborted,
+ * and the UPS may still cut its output. `left-over`: nobody saw it come, or that was before a restart.
+ */
+export type ForcedFlag = 'set-on-battery' | 'set-on-mains' | 'settled' | 'left-over'
+
+export interface WarningAlert {
+  warning: UpsWarning
+  /** It names the message. */
+  firstAtMs: number
+  /** `grace`: it is too early to tell anybody. */
+  phase: 'grace' | 'alerted' | 'over'
+  sinceMs: number
+  /** The phase is new, so each poll gives its message to the outbox. */
+  isOffered: boolean
 }
 
 /** A time in which the UPS gives no status. */
@@ -47,7 +66,7 @@ export const hasEnded = ({ stage }: Outage): boolean => endStages.some((end) => 
 
 /**
  * `paused`: the shutdown is not needed right now. What is left is kept, so that flapping mains cannot put it off for ever.
- * `lost`: nobody has read the UPS for a while, so the stored time counts no more.
+ * `lost`: Quorum was not running for a while, so the stored time counts no more.
  */
 export type Countdown = { state: 'running'; endsAtMs: number } | { state: 'paused'; leftMs: number } | { state: 'lost' }
 
@@ -79,9 +98,17 @@ export interface Outage {
   /** It names the outage. */
   beganAtMs: number
   stage: Stage
+  /** It began with somebody's `FSD`, and the mains have not failed since. */
+  isOrderedOnMains?: boolean
   /** The newest status, and when it was read. */
   status: UpsStatus
   readAtMs: number
+  /** When the UPS was last asked, with or without an answer. Earlier releases did not store it. */
+  polledAtMs?: number
+  /** Since when polls without a gap have got no status. */
+  silentSinceMs?: number
+  /** The cluster has gone down since the status was read, or Quorum was away for long. What runs now may well have mains power. */
+  isStatusOutdated?: boolean
   /** The status on the card, which follows more slowly. */
   shown: { status: UpsStatus; atMs: number }
   /** How often the mains have failed. */
@@ -106,10 +133,21 @@ export interface Outage {
   notices: Partial<Record<NoticeKind, { atMs: number }>>
 }
 
+/** What the process that polls knows by itself: see `UpsObserver`. */
+export interface Witnessed {
+  monotonicMs: number
+  /** There is none in its first poll. */
+  sinceOwnPollMs: number | undefined
+  machineUptimeMs: number
+  /** It has read a status without `FSD`. */
+  hasSeenNoFlag: boolean
+}
+
 /** What a decision is made from. */
 export interface Facts {
   /** When the UPS was asked. */
   nowMs: number
+  witnessed?: Witnessed
   reading: Exclude<UpsReading, { state: 'not-configured' }>
   rule: UpsRule | undefined
   record: Pick<ShutdownRecord, 'phase' | 'orderedBy' | 'nodes' | 'lastMeasured'> | undefined
@@ -121,7 +159,7 @@ export interface Facts {
   clusterSeenAtMs: number | undefined
 }
 
-/** After this time without a status, people are told, and what was read before decides nothing any more. */
+/** After this time without a status, people are told, and a UPS that was on battery is critical. */
 export const silenceGraceMs = 20_000
 
 /** Without a rule, an outage is over when the mains have been there for this long. */

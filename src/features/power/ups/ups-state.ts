@@ -1,60 +1,50 @@
 /** Decides what a reading of the UPS means. It is pure: the monitor stores the result, and then does what that asks for. */
 import type { Identity } from '../../../core/roles.ts'
+import { followSilence, followWarnings } from '../nut/alerts.ts'
+import { followForcedFlag, judgeReading } from '../nut/judge.ts'
+import { followClock, judgeAbsence } from '../nut/observer.ts'
 import type { UpsStatus } from '../power.ts'
 import { decideOnBattery } from './on-battery.ts'
 import { decideOnMains } from './on-mains.ts'
-import { type Facts, hasEnded, type Outage, type Silence, silenceGraceMs, type UpsState } from './outage.ts'
+import { type Facts, type ForcedFlag, hasEnded, type Outage, silenceGraceMs, type UpsState } from './outage.ts'
 
 /** The runtime on the card is edited this often. */
 const showEveryMs = 30_000
 
-/** A UPS that falls silent again within this time gets no second alert. */
-const relapseWithinMs = 10 * 60_000
+export function advance(stored: UpsState, rawFacts: Facts): UpsState {
+  const state = stored.outage ? { ...stored, outage: followClock(stored.outage, rawFacts) } : stored
+  const forcedFlag = followForcedFlag(state, rawFacts)
+  const facts = { ...rawFacts, reading: judgeReading(state, rawFacts) }
 
-export function advance(state: UpsState, facts: Facts): UpsState {
-  const { outage: outageBefore, silence: silenceBefore, ...others } = state
-  const outage = followOutage(outageBefore, facts)
+  const { outage: outageBefore, silence: silenceBefore, alerts: alertsBefore = [], forcedFlag: _, ...others } = state
+  const outage = followOutage(outageBefore, facts, forcedFlag)
   const silence = followSilence(silenceBefore, facts)
+  const alerts = followWarnings(alertsBefore, facts)
 
   const next: UpsState = others
   if (outage) next.outage = outage
   if (silence) next.silence = silence
+  if (alerts.length > 0) next.alerts = alerts
+  if (forcedFlag) next.forcedFlag = forcedFlag
   return next
 }
 
-function followSilence(silence: Silence | undefined, { reading, nowMs }: Facts): Silence | undefined {
-  if (reading.state === 'unknown') {
-    const { fault } = reading
-    if (!silence) return { firstAtMs: nowMs, sinceMs: nowMs, fault, phase: 'grace' }
-    if (silence.phase === 'back') return { ...silence, sinceMs: nowMs, fault, phase: 'relapse' }
-
-    // The first fault stays on the alert, so that faults which take turns cause no edits.
-    const isGraceOver = silence.phase !== 'alerted' && Math.abs(nowMs - silence.sinceMs) >= silenceGraceMs
-    return isGraceOver ? { ...silence, fault, phase: 'alerted' } : silence
-  }
-
-  switch (silence?.phase) {
-    case 'alerted':
-      return { ...silence, phase: 'back', backAtMs: nowMs }
-    case 'relapse':
-      return { ...silence, phase: 'back' }
-    case 'back':
-      return nowMs - (silence.backAtMs ?? 0) < relapseWithinMs ? silence : undefined
-    default:
-      return undefined
-  }
-}
-
-function followOutage(before: Outage | undefined, facts: Facts): Outage | undefined {
-  const outage = before && !hasEnded(before) ? structuredClone(before) : beginOutage(before, facts)
+/** Changes the outage, which is the caller's own copy. */
+function followOutage(before: Outage | undefined, facts: Facts, flag: ForcedFlag | undefined): Outage | undefined {
+  const outage = before && !hasEnded(before) ? before : beginOutage(before, facts)
   if (!outage) return undefined
 
   const { stage, status } = outage
   forgetAfterGap(outage, facts)
+
+  // An order that follows a flicker gets a card and an Abort of its own, from the next poll on.
+  if (flag === 'set-on-mains' && stage === 'mains-back') return { ...outage, stage: 'over' }
+
   noteReading(outage, facts)
   noteJob(outage, facts)
 
-  outage.stage = outage.status.source === 'battery' ? decideOnBattery(outage, facts) : decideOnMains(outage, facts)
+  const isOnBattery = outage.status.source === 'battery'
+  outage.stage = isOnBattery ? decideOnBattery(outage, facts) : decideOnMains(outage, facts, flag)
 
   const hasNews = outage.stage !== stage || outage.status.isBatteryLow !== status.isBatteryLow
   const isShownOld = Math.abs(outage.readAtMs - outage.shown.atMs) >= showEveryMs
@@ -84,17 +74,27 @@ function beginOutage(ended: Outage | undefined, { reading, nowMs }: Facts): Outa
 
 const toStatus = ({ state: _state, ...status }: UpsStatus & { state: 'read' }): UpsStatus => status
 
-/** Quorum was not running, or the UPS was silent. A clock that was set back, as after a boot, is a gap too. */
-function forgetAfterGap(outage: Outage, { nowMs }: Facts): void {
-  if (Math.abs(nowMs - outage.readAtMs) < silenceGraceMs) return
+/** What was counted while Quorum ran does not go on through a time in which it did not. */
+function forgetAfterGap(outage: Outage, facts: Facts): void {
+  const absence = judgeAbsence(outage, facts)
+  outage.polledAtMs = facts.nowMs
+  if (Math.abs(facts.nowMs - outage.readAtMs) >= silenceGraceMs) delete outage.stableSinceMs
+  if (absence === 'none') return
 
   delete outage.criticalSinceMs
-  delete outage.stableSinceMs
+  delete outage.silentSinceMs
   if (outage.countdown) outage.countdown = { state: 'lost' }
+  if (absence === 'long') outage.isStatusOutdated = true
 }
 
 function noteReading(outage: Outage, { reading, nowMs }: Facts): void {
-  if (reading.state !== 'read') return
+  if (reading.state !== 'read') {
+    outage.silentSinceMs ??= nowMs
+    return
+  }
+
+  delete outage.silentSinceMs
+  delete outage.isStatusOutdated
 
   const wasOnBattery = outage.status.source === 'battery'
   const isOnBattery = reading.source === 'battery'
@@ -103,6 +103,7 @@ function noteReading(outage: Outage, { reading, nowMs }: Facts): void {
   if (isOnBattery !== wasOnBattery) outage.tryCount = 0
 
   if (isOnBattery) {
+    noteCause(outage)
     if (!wasOnBattery) outage.failureCount += 1
     delete outage.mainsBackAtMs
     delete outage.stableSinceMs
@@ -111,6 +112,16 @@ function noteReading(outage: Outage, { reading, nowMs }: Facts): void {
     outage.stableSinceMs ??= nowMs
     delete outage.criticalSinceMs
   }
+}
+
+/** Somebody's order and a power cut are two reasons. Who has aborted the one has said nothing about the other. */
+function noteCause(outage: Outage): void {
+  const { isOrderedOnMains = false } = outage.status
+  if (isOrderedOnMains === (outage.isOrderedOnMains ?? false)) return
+
+  outage.isOrderedOnMains = isOrderedOnMains
+  delete outage.abortedBy
+  if (outage.countdown?.state === 'paused' && outage.mainsBackAtMs !== undefined) delete outage.countdown
 }
 
 function noteJob(outage: Outage, { job, nowMs }: Facts): void {

@@ -1,0 +1,87 @@
+/** The messages about a UPS that is silent or warns of something. Their names follow from the state, so that each is posted once. */
+import { type Bilingual, fill } from '../../../core/language.ts'
+import { commandButton, type Message } from '../../../core/message.ts'
+import { moment } from '../../../core/time.ts'
+import type { Reader } from '../../incidents/cards/incident-lines.ts'
+import type { Silence, UpsState, WarningAlert } from '../ups/outage.ts'
+import { describeUpsFault, describeUpsWarning } from './texts.ts'
+
+const en = {
+  silent: 'The UPS of {cluster} gives no status',
+  since: 'Since {time}, Quorum cannot tell whether the cluster has power.',
+  onMains: 'It shuts nothing down because of that.',
+  inOutage: 'The card about the power says what it does next.',
+  back: 'The UPS of {cluster} answers again',
+  backText: 'It had given no status for a while, from {time} on.',
+  backNotice: 'The UPS of {cluster} answered again at {time}',
+  warns: 'The UPS of {cluster} needs attention',
+  over: 'A warning of the UPS of {cluster} has ended',
+  overText: 'Until {time}, it was: {warning}',
+  show: 'Show the UPS',
+}
+
+const texts: Bilingual<typeof en> = {
+  en,
+  es: {
+    silent: 'El UPS de {cluster} no informa su estado',
+    since: 'Desde las {time}, Quorum no sabe si el clúster tiene energía.',
+    onMains: 'No apaga nada por eso.',
+    inOutage: 'La tarjeta sobre la energía dice qué hará ahora.',
+    back: 'El UPS de {cluster} responde otra vez',
+    backText: 'No informó su estado durante un tiempo, desde las {time}.',
+    backNotice: 'El UPS de {cluster} volvió a responder a las {time}',
+    warns: 'El UPS de {cluster} necesita atención',
+    over: 'Terminó una advertencia del UPS de {cluster}',
+    overText: 'Hasta las {time} era: {warning}',
+    show: 'Ver el UPS',
+  },
+}
+
+type MessagesByName = Record<string, Message>
+
+export function buildAlertMessages(state: UpsState, cluster: string, reader: Reader): MessagesByName {
+  const { silence, outage, alerts = [] } = state
+  const situation = outage?.status.source === 'battery' ? 'inOutage' : 'onMains'
+  const messages = silence ? buildSilenceMessages(silence, situation, cluster, reader) : {}
+
+  for (const alert of alerts.filter(({ isOffered }) => isOffered)) {
+    messages[`${alert.warning.kind}-${alert.firstAtMs}`] = buildWarningMessage(alert, cluster, reader)
+  }
+  return messages
+}
+
+function buildWarningMessage({ warning, phase, sinceMs }: WarningAlert, cluster: string, reader: Reader): Message {
+  const say = texts[reader.language]
+  const text = describeUpsWarning(warning, reader.language)
+  if (phase !== 'over') {
+    return { title: fill(say.warns, { cluster }), state: 'warning', text, actions: [commandButton('ups', say.show)] }
+  }
+
+  const time = moment(sinceMs, reader, 'time')
+  return { title: fill(say.over, { cluster }), state: 'ok', text: fill(say.overText, { time, warning: text }) }
+}
+
+function buildSilenceMessages(
+  { firstAtMs, sinceMs, fault, phase, backAtMs }: Silence,
+  situation: 'inOutage' | 'onMains',
+  cluster: string,
+  reader: Reader,
+): MessagesByName {
+  const say = texts[reader.language]
+  const name = `silent-${firstAtMs}`
+
+  if (phase === 'alerted') {
+    const { says, hint } = describeUpsFault(fault, reader.language)
+    const since = fill(say.since, { time: moment(sinceMs, reader, 'time') })
+    const text = [says, `${since} ${say[situation]}`, hint].join('\n')
+    return { [name]: { title: fill(say.silent, { cluster }), state: 'warning', text } }
+  }
+  if (phase !== 'back' || backAtMs === undefined) return {}
+
+  const text = fill(say.backText, { time: moment(firstAtMs, reader, 'time') })
+  const notice = fill(say.backNotice, { cluster, time: moment(backAtMs, reader, 'time') })
+  return {
+    [name]: { title: fill(say.back, { cluster }), state: 'ok', text },
+    [`${name}-back`]: { title: notice, state: 'ok' },
+  }
+}
