@@ -125,6 +125,14 @@ test('a wrong user key is final, and is named', async () => {
   expect(service.postedAtMs).toHaveLength(1)
 })
 
+test('a message that Pushover accepts for a user without a device is not sent', async () => {
+  service.usersWithoutDevice.add(rig.contacts.ana!.pushoverUser!.reveal())
+  await rig.notify('ana', 'pushover')
+  await rig.waitUntilIdle()
+
+  expect(rig.notifications).toMatchObject([{ result: 'failed', problem: { fault: 'bad-user', isRetried: false } }])
+})
+
 test("a wrong application's token is named", async () => {
   const misconfigured = startRig('t'.repeat(30))
   await misconfigured.notify('ana', 'pushover')

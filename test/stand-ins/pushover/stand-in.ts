@@ -48,6 +48,7 @@ export class PushoverStandIn {
   readonly postedAtMs: number[] = []
   /** Rules that the documentation states, and that the real service answers by blocking the address later. */
   readonly breaches: string[] = []
+  readonly usersWithoutDevice = new Set<string>()
   readonly #users = new Set<string>()
   readonly #server = createServer((request, response) => void this.#answer(request, response))
   readonly #now: () => number
@@ -121,6 +122,8 @@ export class PushoverStandIn {
     if (message === '' || countCharacters(message) > 1024) return refuse('message', 'must have 1 to 1024 characters')
     if (countCharacters(title) > 250) return refuse('title', 'is longer than 250 characters')
     if (!/^(?:-[12]|[012])$/.test(priority)) return refuse('priority', 'must be from -2 to 2')
+    if (this.usersWithoutDevice.has(user))
+      return { status: 200, body: { status: 1, info: 'no active devices to send to' } }
 
     const queued: QueuedMessage = {
       user,

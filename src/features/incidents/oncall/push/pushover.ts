@@ -18,10 +18,13 @@ export const ringForSeconds = 15 * 60
 const maxConnections = 2
 
 const accepted = z.object({ status: z.literal(1) })
-const queuedMessage = accepted.extend({ receipt: z.string().optional() })
+const queuedMessage = accepted.extend({ receipt: z.string().optional(), info: z.string().optional() })
 const receiptStatus = accepted.extend({ acknowledged: z.number(), expired: z.number() })
 /** A refusal has a key for each parameter that is wrong. */
 const refusal = z.object({ token: z.string().optional(), user: z.string().optional() })
+
+/** For a user whose phones are all disabled, Pushover reports success and drops the message. Only `info` says so. */
+const noDevicePattern = /\bno (?:\w+ )?devices?\b/i
 
 /** One application. Every method throws `PushError`. */
 export class Pushover {
@@ -47,7 +50,10 @@ export class Pushover {
       form.set('expire', String(ringForSeconds))
       form.set('tags', id)
     }
-    return readAnswer(queuedMessage, await this.#post('messages.json', form))
+
+    const { receipt, info = '' } = readAnswer(queuedMessage, await this.#post('messages.json', form))
+    if (noDevicePattern.test(info)) throw new PushError('bad-user')
+    return { receipt }
   }
 
   async readReceipt(receipt: string): Promise<'acknowledged' | 'expired' | 'ringing'> {
