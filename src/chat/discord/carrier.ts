@@ -15,7 +15,7 @@ import { describeUnsentAnswer, say } from '../texts.ts'
 import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
 import { Code, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
-import { showMentions } from './mentions.ts'
+import { withMentions } from './mentions.ts'
 import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
 import { DiscordPoster, idOf, type Post, type PosterOptions } from './poster.ts'
 import { PrivateReplies, type ReplyResult } from './private-replies.ts'
@@ -207,7 +207,7 @@ export class DiscordCarrier {
   }
 
   async #redraw(card: ShownCard, { channel, message }: Place): Promise<void> {
-    const drawings = this.#drawingsOf(card).map((drawing) => showMentions(drawing, card.mentions))
+    const drawings = this.#drawingsOf(card).map((drawing) => withMentions(drawing, card.mentions))
     await send(drawings, (drawing) =>
       this.#options.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)),
     )

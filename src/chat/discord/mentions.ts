@@ -18,24 +18,20 @@ function readIds(identities: readonly Identity[]): { users: string[]; roles: str
   }
 }
 
-/** Shows mentions of users and roles in a drawing. They notify nobody. */
-export function showMentions(drawing: Drawing<object>, identities: readonly Identity[] = []): Drawing<object> {
+/**
+ * Mentions users and roles in a drawing. `allowed_mentions` lists exactly these, so no other text notifies anybody. An edit
+ * needs the list too: Discord rebuilds the mentions of the message from it.
+ */
+export function withMentions(drawing: Drawing<object>, identities: readonly Identity[] = []): Drawing<object> {
   const { users, roles } = readIds(identities)
   const line = [...users.map((id) => `<@${id}>`), ...roles.map((id) => `<@&${id}>`)].join(' ')
   if (line === '') return drawing
 
+  const body = { ...drawing.body, allowed_mentions: { parse: [], users, roles } }
   const { content, components = [] } = drawing.body as MessageBody
-  if (content !== undefined) return { ...drawing, body: { ...drawing.body, content: `${line} ${content}` } }
+  if (content !== undefined) return { ...drawing, body: { ...body, content: `${line} ${content}` } }
 
   // The first component has the mark by which the message is found again, so the mentions follow the card.
   const display = { type: ComponentType.TextDisplay, content: line }
-  return { ...drawing, body: { ...drawing.body, components: [...components, display] } }
-}
-
-/** Shows mentions that notify. `allowed_mentions` lists exactly these, so no other text of the message notifies anybody. */
-export function withMentions(drawing: Drawing<object>, identities: readonly Identity[] = []): Drawing<object> {
-  if (identities.length === 0) return drawing
-
-  const { body } = showMentions(drawing, identities)
-  return { ...drawing, body: { ...body, allowed_mentions: { parse: [], ...readIds(identities) } } }
+  return { ...drawing, body: { ...body, components: [...components, display] } }
 }

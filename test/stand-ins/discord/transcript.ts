@@ -17,7 +17,7 @@ export interface DiscordMessage {
   onlyTo: string | undefined
   /** The message that it answers. */
   replyTo: string | undefined
-  /** `@everyone`, `<@1>`…: whom it woke. */
+  /** `@everyone`, `<@1>`…: whom it mentions. An edit of its text rebuilds them from its own `allowed_mentions`. */
   pings: string[]
   /** The text on a phone: the content that it was posted with, never its components (discord-api-docs, issue 7854). */
   pushText: string
@@ -89,7 +89,9 @@ function change(message: DiscordMessage, body: Fields): void {
   if (body.components !== undefined) message.components = withIds(body.components)
   if (typeof body.flags === 'number') message.flags = (message.flags & Flag.ephemeral) | body.flags
   message.flags &= ~Flag.loading
-  message.pings.push(...pingsOf({ ...body, allowed_mentions: body.allowed_mentions ?? { parse: [] } }))
+  if (body.content !== undefined || body.components !== undefined) {
+    message.pings = pingsOf({ ...message, allowed_mentions: body.allowed_mentions })
+  }
   message.edits += 1
 }
 
