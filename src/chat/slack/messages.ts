@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { App } from '@slack/bolt'
+import type { MessageEvent } from '@slack/types'
 import type { TypedLine } from '../../core/events.ts'
 import { say } from '../texts.ts'
 import type { ListenPorts } from './listen.ts'
@@ -11,6 +12,14 @@ interface PersonMessage {
   channel: string
   thread_ts?: string | undefined
 }
+
+/** A plain message has no subtype. The others have a file, are a reply that also goes to the conversation, or begin with /me. */
+const typedSubtypes = [undefined, 'file_share', 'thread_broadcast', 'me_message'] as const
+
+const isTyped = (
+  message: MessageEvent,
+): message is Extract<MessageEvent, { subtype: (typeof typedSubtypes)[number] }> =>
+  typedSubtypes.some((subtype) => subtype === message.subtype)
 
 /**
  * Mentions in channels, and direct messages to the bot. An edited message never runs: it may have run before the edit, longer ago
@@ -35,10 +44,10 @@ export function listenToMessages(app: App, ports: ListenPorts): void {
   app.event('message', async ({ event, body }) => {
     if (event.channel_type !== 'im') return
     const message = event.subtype === 'message_changed' ? event.message : event
-    if (message.subtype !== undefined || !message.text) return
-    if (message.bot_id || message.user === membership.self?.user) return
+    if (!isTyped(message) || !message.text) return
+    if (('bot_id' in message && message.bot_id) || message.user === membership.self?.user) return
 
-    if (message.edited) return explainIgnoredEdit({ ...message, channel: event.channel }, ports)
+    if ('edited' in message && message.edited) return explainIgnoredEdit({ ...message, channel: event.channel }, ports)
     if (event.subtype === 'message_changed') return
 
     await store(message, body.event_id, readDirectMessage(message.text, membership.self?.user), ports)

@@ -55,6 +55,27 @@ test('a direct message may mention the bot, and does not run again when it is ed
   expect(cardsIn(channel)).toHaveLength(1)
 })
 
+test.each(['file_share', 'thread_broadcast'])('a direct message with the subtype %s runs once', async (subtype) => {
+  const channel = await slack.dm('luis')
+  const countBefore = cardsIn(channel).length
+
+  await slack.directMessage({ user: 'luis', text: 'whoami', subtype: 'channel_topic' })
+  const sent = await slack.directMessage({ user: 'luis', text: 'whoami', subtype })
+  await slack.redeliver(sent)
+  await slack.event({
+    type: 'message',
+    subtype: 'message_changed',
+    channel_type: 'im',
+    channel,
+    message: sent.payload.event,
+  })
+  await slack.directMessage({ user: 'luis', text: 'node list' })
+
+  const readAnswers = () => cardsIn(channel).slice(countBefore).map(read)
+  await slack.until(() => ['operator', 'pve3'].every((word) => readAnswers().join().includes(word)), 60_000)
+  expect(readAnswers()).toHaveLength(2)
+})
+
 test('a restarted bot sends the result to the person who ordered the job if its channel was archived', async () => {
   await worker.close()
   await slack.mention({ user: 'ana', channel: 'still', text: 'vm create name:moved disk:1G' })

@@ -38,7 +38,7 @@ export interface Person {
   /** Writes a message that mentions the bot; `ts` is that message's. */
   mention(at: { user: string; channel: string; text: string; threadTs?: string }): Promise<Delivery & { ts: string }>
   /** Writes to the bot directly. Slack sends no `app_mention` for it, whatever it says. */
-  directMessage(at: { user: string; text: string }): Promise<Delivery>
+  directMessage(at: { user: string; text: string; subtype?: string }): Promise<Delivery>
   /** The author changes the whole text of the message that this event was about. */
   editMessage(delivery: Delivery, text: string): Promise<Delivery>
   /** Any other event of the Events API. */
@@ -193,10 +193,10 @@ export function createPerson(parts: PersonParts): Person {
       const where = { channel: place, ts, event_ts: ts, team: workspace.teamId }
       return { ...(await event({ type: 'app_mention', user: id, ...said, ...where })), ts }
     },
-    async directMessage({ user, text }) {
+    async directMessage({ user, ...message }) {
       const { id } = workspace.user(user)
       const channel = fields((await workspace.call('conversations.open', { users: id })).channel).id
-      return event({ type: 'message', channel_type: 'im', channel, user: id, text, ts: timestamp() })
+      return event({ type: 'message', channel_type: 'im', channel, user: id, ...message, ts: timestamp() })
     },
     editMessage({ payload }, text) {
       const before = fields(payload.event)
