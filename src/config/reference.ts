@@ -31,7 +31,7 @@ quotes, \`#\` and \`$\` change a value. The lab does not read that file.
 | \`QUORUM_DATA\` | the data folder | \`./.quorum\` |
 | \`QUORUM_KEY\` | 32 bytes in hex or base64, which sign and encrypt what is stored | the file \`key\` in the data folder, created at the first start |
 | \`REDIS_URL\` | \`redis://\`, \`rediss://\`, \`unix://\` or \`redis+sentinel://h1:26379,h2:26379/master\` | the private Redis of \`quorum start\` |
-| \`REDIS_CA\` | the authority of a \`rediss://\` server: a PEM file, or its text | those of the system |
+| \`REDIS_CA\` | the authority of a \`rediss://\` server, or its whole chain: a PEM file, or its text | those of the system |
 | \`QUORUM_TAKEOVER_MS\` | for tests: how long a dead process keeps its jobs, 1000 to 10000 | |
 | \`PORT\` | \`http.listen\` becomes \`0.0.0.0:PORT\`, unless the file sets it | |
 | \`LOG_LEVEL\` | fatal, error, warn, info, debug, trace or silent | info |

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import type { ConnectionOptions } from 'node:tls'
+import { type ConnectionOptions, checkServerIdentity } from 'node:tls'
 import { Redis, type RedisOptions } from 'ioredis'
 import type { RedisAddress } from '../../config/redis-url.ts'
 
@@ -20,12 +20,27 @@ function toRedisOptions(address: RedisAddress): RedisOptions {
   // not used, because it ends a connection for good if the failover is announced while it reconnects.
   const sentinel: RedisOptions = { ...login, sentinels: address.sentinels, name: address.master, socketTimeout: 15_000 }
   if (address.sentinelPassword) sentinel.sentinelPassword = address.sentinelPassword.reveal()
-  return address.tls ? { ...sentinel, tls: { ca: address.ca }, enableTLSForSentinelMode: true } : sentinel
+  return address.tls ? { ...sentinel, tls: trustOptions(address.ca), enableTLSForSentinelMode: true } : sentinel
 }
 
 /** Hosted services route by the server name (SNI), which ioredis does not send by itself. An IP address is no valid name. */
 function tlsOptions({ host, ca }: { host: string; ca?: string | undefined }): ConnectionOptions {
-  return isIP(host) ? { ca } : { ca, servername: host }
+  return isIP(host) ? trustOptions(ca) : { ...trustOptions(ca), servername: host }
+}
+
+/**
+ * The chain is always verified, whatever NODE_TLS_REJECT_UNAUTHORIZED says. The certificate must also name the host, unless `ca`
+ * holds that very certificate: this identifies the server too, and some hosted services put another name in theirs.
+ */
+function trustOptions(ca: string | undefined): ConnectionOptions {
+  // PEM has each certificate in base64 between two marks that begin and end with five hyphens.
+  const pinned = (ca ?? '').replaceAll(/\s/g, '').split('-----')
+  return {
+    ca,
+    rejectUnauthorized: true,
+    checkServerIdentity: (host, certificate) =>
+      pinned.includes(certificate.raw.toString('base64')) ? undefined : checkServerIdentity(host, certificate),
+  }
 }
 
 /** 50 ms at first, 2 s at most, so that a Redis that is back is used again within two seconds. */

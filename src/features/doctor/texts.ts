@@ -29,7 +29,8 @@ const en = {
   redisOld: '{name} {version} at {where}: too old, {oldest} or newer needed',
   redisGone: '{where} does not answer: {why}',
   redisUnset: 'not checked: quorum start has not run here yet, and REDIS_URL is not set',
-  redisCa: '# Set REDIS_CA to the PEM file of the authority that has signed its certificate',
+  redisCa:
+    "# Set REDIS_CA to that file. It needs the authority, and the server's own certificate if that names another host",
   restarts: 'Redis: restarts',
   restartsUnseen: 'it reports no run_id, so Quorum does not notice a restart or failover that loses data',
   restartsFix: '# Use a Redis or Valkey whose INFO has a run_id',
@@ -199,7 +200,8 @@ export const words = {
     redisOld: '{name} {version} en {where}: muy antiguo, se necesita {oldest} o más nuevo',
     redisGone: '{where} no responde: {why}',
     redisUnset: 'sin revisar: quorum start todavía no se ejecutó aquí, y REDIS_URL no está definida',
-    redisCa: '# Define REDIS_CA con el archivo PEM de la autoridad que firmó su certificado',
+    redisCa:
+      '# Define REDIS_CA con ese archivo. Necesita la autoridad, y el certificado del servidor si este nombra a otro host',
     restarts: 'Redis: reinicios',
     restartsUnseen: 'no informa un run_id, así que Quorum no nota un reinicio o failover que pierda datos',
     restartsFix: '# Usa un Redis o Valkey cuyo INFO tenga run_id',

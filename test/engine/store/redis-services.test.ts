@@ -59,11 +59,11 @@ test('a server that refuses INFO still dates a loss that Quorum has noticed', as
   expect(await readLossTime(redis, prefix)).toBeGreaterThan(0)
 })
 
-test('rediss:// sends the server name, and trusts a private certificate only by REDIS_CA', async () => {
-  const { cert, private: key } = await generate([{ name: 'commonName', value: 'localhost' }], {
-    keyType: 'ec',
-    algorithm: 'sha256',
-  })
+const certify = (name: string, options: Parameters<typeof generate>[1] = {}) =>
+  generate([{ name: 'commonName', value: name }], { keyType: 'ec', algorithm: 'sha256', ...options })
+
+/** Puts TLS in front of the Redis of this file, and notes the server names that clients send. */
+async function serveTls(cert: string, key: string) {
   const names: unknown[] = []
   const server = createServer({ cert, key }, (socket) => {
     names.push(socket.servername)
@@ -74,7 +74,28 @@ test('rediss:// sends the server name, and trusts a private certificate only by 
   }).listen(0, 'localhost')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
-  const REDIS_URL = `rediss://localhost:${(server.address() as AddressInfo).port}`
+  return { names, REDIS_URL: `rediss://localhost:${(server.address() as AddressInfo).port}` }
+}
+
+test("a certificate with another host's name is trusted only if REDIS_CA has it and its authority", async () => {
+  const authority = await certify('Hosted CA', { extensions: [{ name: 'basicConstraints', cA: true }] })
+  const ca = { cert: authority.cert, key: authority.private }
+  const [own, neighbour] = await Promise.all([certify('redis.example', { ca }), certify('redis.example', { ca })])
+  const chain = `${own.cert}\n${ca.cert}`
+  const { REDIS_URL } = await serveTls(chain, own.private)
+  const open = (REDIS_CA: string) => connectOnce(readEnvironment({ REDIS_URL, REDIS_CA }).redis!)
+
+  const redis = await open(chain)
+  expect(await redis.ping()).toBe('PONG')
+  redis.disconnect()
+
+  for (const REDIS_CA of [ca.cert, own.cert, `${neighbour.cert}\n${ca.cert}`])
+    await expect(open(REDIS_CA)).rejects.toThrow()
+})
+
+test('rediss:// sends the server name, and trusts a private certificate only by REDIS_CA', async () => {
+  const { cert, private: key } = await certify('localhost')
+  const { names, REDIS_URL } = await serveTls(cert, key)
   const file = join(testRedis.folder, 'ca.pem')
   writeFileSync(file, cert)
   for (const REDIS_CA of [cert, file]) {
