@@ -71,7 +71,8 @@ const en = {
   pagerPass: 'gets incidents, and sends acknowledgements back',
   pagerUnseen: 'gets incidents. Whether it sends acknowledgements back: /pve doctor',
   pagerNone: 'none: critical incidents alert only in chat',
-  pushPass: 'none, but everybody in the rotation has an ntfy or Pushover contact',
+  pushPass:
+    'none, but everybody in the rotation has an ntfy or Pushover contact. Whether it wakes them is not checked: try `page NAME` on a locked phone in Do Not Disturb. ntfy needs upstream-base-url on your own server (iPhone), instant delivery and an exception from Do Not Disturb (Android)',
   pushLacking: 'none, and no ntfy or Pushover contact for {names}: only a chat message can wake them',
   pagerOneWay: 'gets incidents, but sends no acknowledgements back (hookSecret missing)',
   heartbeatPass: 'sent while Quorum watches the clusters',
@@ -243,7 +244,8 @@ export const words = {
     pagerPass: 'recibe los incidentes y devuelve los reconocimientos',
     pagerUnseen: 'recibe los incidentes. Para saber si devuelve los reconocimientos: /pve doctor',
     pagerNone: 'ninguno: los incidentes críticos solo alertan en el chat',
-    pushPass: 'ninguno, pero todos en la rotación tienen un contacto de ntfy o Pushover',
+    pushPass:
+      'ninguno, pero todos en la rotación tienen un contacto de ntfy o Pushover. No se comprueba si los despierta: prueba `page NOMBRE` con el teléfono bloqueado y en No molestar. ntfy necesita upstream-base-url en tu propio servidor (iPhone), la entrega instantánea y una excepción de No molestar (Android)',
     pushLacking: 'ninguno, y sin contacto de ntfy o Pushover para {names}: de noche solo les llega un mensaje del chat',
     pagerOneWay: 'recibe los incidentes, pero no devuelve los reconocimientos (falta hookSecret)',
     heartbeatPass: 'se envía mientras Quorum vigila los clústeres',
