@@ -9,6 +9,9 @@ const groupPattern = /^(?:slack:group:S[A-Z0-9]+|discord:role:\d{1,20}|(?:slack|
 const channelPattern = /^(?:slack:[CDG][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._-]{1,64})$/u
 const personNamePattern = /^[\p{L}\p{N}](?:[\p{L}\p{N} ._-]{0,62}[\p{L}\p{N}])?$/u
 
+/** Text from macOS can have é as e and a combining accent. Both forms are one name, so it is kept composed (NFC). */
+const nameLeaf: typeof leaf = (expects, hint, parse) => leaf(expects, hint, (text) => parse(text.normalize('NFC')))
+
 /** Whether an entry of `roles[].who` stands for several people. */
 export const isGroup = (who: string): boolean => groupPattern.test(who)
 
@@ -16,27 +19,27 @@ const whereToFindIdsHint =
   'In Slack: profile → Copy member ID. In Discord: Developer Mode, then Copy User ID. Names are never taken for ids.'
 
 /** One account: `slack:U1`, `discord:42`, `web:ana`. */
-export const identity = leaf('an identity: slack:U…, discord:NUMBER or web:NAME', whereToFindIdsHint, (text) => {
+export const identity = nameLeaf('an identity: slack:U…, discord:NUMBER or web:NAME', whereToFindIdsHint, (text) => {
   if (groupPattern.test(text))
     wrong('is a whole group', 'Name the account of one person here; groups belong in roles[].who.')
   return accountPattern.test(text) ? text : undefined
 })
 
 /** Somebody in `roles`: an account, a group, everyone of a platform, or a name from `people`. */
-export const somebody = leaf(
+export const somebody = nameLeaf(
   'a name from people or an identity: slack:U…, slack:group:S…, slack:*, discord:NUMBER, discord:role:NUMBER, web:NAME',
   whereToFindIdsHint,
   (text) => (accountPattern.test(text) || groupPattern.test(text) || personNamePattern.test(text) ? text : undefined),
 )
 
 /** Where messages go. */
-export const target = leaf(
+export const target = nameLeaf(
   'a channel: slack:C…, discord:NUMBER or web:NAME',
   'In Slack: channel details, at the bottom. In Discord: Developer Mode, then Copy Channel ID.',
   (text) => (channelPattern.test(text) ? text : undefined),
 )
 
-export const name = leaf('a name without ":" or "*"', 'Use letters, digits, spaces, dots or hyphens.', (text) =>
+export const name = nameLeaf('a name without ":" or "*"', 'Use letters, digits, spaces, dots or hyphens.', (text) =>
   personNamePattern.test(text) ? text : undefined,
 )
 

@@ -18,7 +18,7 @@ export function configure(command: Command): void {
     .action(({ head = [] }: { head?: string[] }) => withAudit((audit) => verify(audit, head)))
   const addFilter = (subcommand: Command) =>
     subcommand
-      .option('--who <who>', 'a person, or an identity such as slack:U1')
+      .option('--who <who>', 'a person, or an identity such as slack:U1', (who) => who.normalize('NFC'))
       .option('--job <id>', 'only the entries of this job')
   addFilter(command.command('list'))
     .description('List the newest entries')

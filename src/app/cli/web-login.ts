@@ -15,7 +15,7 @@ export function configure(command: Command): void {
     try {
       const { prefix } = config.redis
       const team = await openTeamStore({ redis, prefix, seal }).read()
-      const identity = webIdentity(name, buildRoster(config.people, team?.members ?? []).people)
+      const identity = webIdentity(name.normalize('NFC'), buildRoster(config.people, team?.members ?? []).people)
       const [address, ...others] = chatAddresses(config.chat.web, config.http.publicUrl)
 
       const signIn = new WebSignIn({ redis, prefix, seal, now: Date.now, random: randomBytes })

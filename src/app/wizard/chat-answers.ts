@@ -33,11 +33,11 @@ export interface ChatAnswers {
 
 const describeNamed = ({ id, names }: Named): string => `${names[0]} (${id})`
 
+const fold = (name: string): string => name.normalize('NFC').toLowerCase()
+
 /** Only a whole name counts, and only if nobody else has it: the answer decides who becomes admin. */
 export function findByNameOrId(typed: string, candidates: Named[], say: Say): Named {
-  const matches = candidates.filter(
-    ({ id, names }) => id === typed || names.some((name) => name.toLowerCase() === typed.toLowerCase()),
-  )
+  const matches = candidates.filter(({ id, names }) => id === typed || names.some((name) => fold(name) === fold(typed)))
 
   const [match, another] = matches
   if (another)

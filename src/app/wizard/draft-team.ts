@@ -56,7 +56,10 @@ function draftPerson(
   const listed = people.find(({ ids }) => ids.includes(account))
   if (listed) return listed.name
 
-  const words = member.names[0]?.slice(0, 50).match(/[\p{L}\p{N}]+/gu)
+  const words = member.names[0]
+    ?.normalize('NFC')
+    .slice(0, 50)
+    .match(/[\p{L}\p{N}]+/gu)
   const wantedName = words?.join('.') ?? member.role
 
   const namesake = people.find(({ name, ids }) => name === wantedName && !ids.some((id) => id.startsWith(platform)))

@@ -85,7 +85,7 @@ export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | 
   app.post('/join', async (c) => {
     const { name = '', pin = '' } = await c.req.parseBody()
     const language = chooseLanguage(c)
-    const applicant = { name: String(name), pin: String(pin), language }
+    const applicant = { name: String(name).normalize('NFC'), pin: String(pin), language }
 
     const admission = await admitFrom(getConnInfo(c).remote.address ?? '', applicant)
     if ('refused' in admission) {

@@ -8,12 +8,14 @@ import { type Signed, webIdentity, withoutWeb } from './session.ts'
 const identity = z
   .string()
   .trim()
-  .regex(/^(?:web:)?[\p{L}\p{N}_.@-]{1,64}$/u)
+  .normalize('NFC')
+  .regex(/^(?:web:)?[\p{L}\p{N}_.@-]{1,64}$/u, 'must be 1 to 64 letters, digits or ._@-')
   .transform(webIdentity)
 const channel = z
   .string()
   .trim()
-  .regex(/^(?:web:)?[\p{L}\p{N}_.-]{1,64}$/u)
+  .normalize('NFC')
+  .regex(/^(?:web:)?[\p{L}\p{N}_.-]{1,64}$/u, 'must be 1 to 64 letters, digits or ._-')
   .transform(withoutWeb)
 
 /** The requests of the API. Names come with or without `web:`. */

@@ -88,7 +88,10 @@ export async function suggestName({ account, label }: Colleague, { searchAccount
     displayName = candidates.find((candidate) => candidate.id === id)?.names[0]
   }
 
-  const words = displayName?.slice(0, 50).match(/[\p{L}\p{N}]+(?:[_-][\p{L}\p{N}]+)*/gu)
+  const words = displayName
+    ?.normalize('NFC')
+    .slice(0, 50)
+    .match(/[\p{L}\p{N}]+(?:[_-][\p{L}\p{N}]+)*/gu)
   return words?.join('.') ?? account
 }
 

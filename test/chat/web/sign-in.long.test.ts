@@ -66,7 +66,7 @@ const json = { 'content-type': 'application/json' }
 describe('a one-time link', () => {
   test('from the command line signs one browser in, as that person and nobody else', async () => {
     const { url, quorum } = await bot()
-    const { stdout, stderr } = await quorum('web-login', 'Ana María')
+    const { stdout, stderr } = await quorum('web-login', 'Ana María'.normalize('NFD'))
     expect(stdout).toMatch(/^https:\/\/bot\.example\.org\/sign-in\?link=[\da-f]{16}\.[\da-f]{64}\n$/)
     expect(stderr).toContain('Signs in web:ana.')
     const link = linkIn(stdout)
