@@ -38,15 +38,15 @@ export async function redisChecks(
 function describeUnreachable(address: RedisAddress, error: unknown, say: Say): Found {
   const why = reason(error)
   const isCertificateError = /certificate/i.test(why)
-  const nextStep = isCertificateError ? adviseOnCertificate(address, say) : `${redisCli(address)} ping`
-  return result('fail', 'Redis', say('redisGone', { where: formatAddress(address), why }), nextStep)
+  const nextSteps = isCertificateError ? adviseOnCertificate(address, say) : [`${redisCli(address)} ping`]
+  return result('fail', 'Redis', say('redisGone', { where: formatAddress(address), why }), ...nextSteps)
 }
 
 /** The whole chain cures both an unknown authority and a certificate with another host's name. */
-function adviseOnCertificate(address: RedisAddress, say: Say): string {
+function adviseOnCertificate(address: RedisAddress, say: Say): string[] {
   const server = address.kind === 'tcp' ? formatAddress(address) : 'HOST:PORT'
-  const showChain = shellLine(['openssl', 's_client', '-showcerts', '-connect', server])
-  return `${showChain} </dev/null | sed -n '/BEGIN CERT/,/END CERT/p' > redis.pem\n${say('redisCa')}`
+  const showChain = shellLine`openssl s_client -showcerts -connect ${server}`
+  return [`${showChain} </dev/null | sed -n '/BEGIN CERT/,/END CERT/p' > redis.pem`, say('redisCa')]
 }
 
 function checkVersion(address: RedisAddress, info: RedisLook['info'], say: Say): Found {
