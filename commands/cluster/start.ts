@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { groupByStartOrder } from '../../src/cluster/guests/config/startup.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
-import { refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
+import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
 import { answer, defineCommand, type Explanation, type Plan, type PlanContext, run } from '../../src/core/command.ts'
 import { listAbsentNodes, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { observe } from '../../src/core/evidence/observed.ts'
@@ -39,6 +39,8 @@ const en = {
     someOff: 'Offline: {nodes}. Quorum does not know what ran before, so it has changed nothing.',
     allOff:
       'No node answers. Quorum does not know what ran before, so it has changed nothing. If the nodes are off, use their power buttons or BMCs: Proxmox then starts the guests of HA and those with onboot.',
+    allOffWithDevices:
+      'No node answers. Quorum does not know what ran before, so it has changed nothing. It can power on {nodes} with `node wake`. Proxmox then starts the guests of HA and those with onboot.',
     wakeButton: 'Power on {node}',
     status: 'Status',
     clickPower: 'Power on the nodes, those with a Ceph monitor first',
@@ -81,6 +83,8 @@ export default defineCommand({
         someOff: 'Fuera de línea: {nodes}. Quorum no sabe qué funcionaba antes, así que no cambió nada.',
         allOff:
           'Ningún nodo responde. Quorum no sabe qué funcionaba antes, así que no cambió nada. Si los nodos están apagados, usa sus botones o sus BMC: Proxmox inicia entonces los guests de HA y los que tienen onboot.',
+        allOffWithDevices:
+          'Ningún nodo responde. Quorum no sabe qué funcionaba antes, así que no cambió nada. Puede encender {nodes} con `node wake`. Proxmox inicia entonces los guests de HA y los que tienen onboot.',
         wakeButton: 'Encender {node}',
         status: 'Estado',
         clickPower: 'Enciende los nodos, primero los que tienen un monitor de Ceph',
@@ -175,24 +179,36 @@ function explainRecord({ guests, cephFlags, haChange }: ShutdownRecord, { say }:
   return { shell, clicks }
 }
 
-async function answerWithoutRecord({ proxmox, cluster, say, signal }: Context): Promise<Plan> {
+async function answerWithoutRecord({ proxmox, cluster, say, signal, services: { drills } }: Context): Promise<Plan> {
   const statusButton = commandButton('status', say('status'))
-  const title = say('unknownBefore', { cluster })
+  const offerToWake = (nodes: string[], text: string): Plan => {
+    const wakeButtons = nodes
+      .slice(0, maxWakeButtons)
+      .map((node) => commandButton(`node wake ${node}`, say('wakeButton', { node })))
+    return answer({
+      title: say('unknownBefore', { cluster }),
+      state: 'warning',
+      text,
+      actions: [...wakeButtons, statusButton],
+    })
+  }
 
   const status = await proxmox.clusterStatus({ signal, timeoutMs: statusTimeoutMs }).catch((error: unknown) => {
     if (error instanceof Unreachable) return undefined
     throw error
   })
-  if (!status) return answer({ title, state: 'warning', text: say('allOff'), actions: [statusButton] })
+  if (!status) {
+    const withDevice = drills.listPowerEntries().filter((node) => hasPowerDevice(drills.means(node)))
+    return offerToWake(
+      withDevice,
+      say(withDevice.length > 0 ? 'allOffWithDevices' : 'allOff', { nodes: withDevice.join(', ') }),
+    )
+  }
 
   const offline = listAbsentNodes(status.members)
   if (offline.length === 0) {
     return answer({ title: say('isUp', { cluster }), text: say('isUpText'), actions: [statusButton] })
   }
 
-  const wakeButtons = offline
-    .slice(0, maxWakeButtons)
-    .map((node) => commandButton(`node wake ${node}`, say('wakeButton', { node })))
-  const text = say('someOff', { nodes: offline.join(', ') })
-  return answer({ title, state: 'warning', text, actions: [...wakeButtons, statusButton] })
+  return offerToWake(offline, say('someOff', { nodes: offline.join(', ') }))
 }

@@ -1,12 +1,17 @@
 import { z } from 'zod'
 import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
 import { arg } from '../../src/core/args.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
+import { defineCommand, type Plan, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
-import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
+import { findAnyNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { noNode } from '../../src/core/orders/order.ts'
+import { Unreachable } from '../../src/proxmox/errors.ts'
 import nodeWake from '../../workers/nodes/node-wake.ts'
+
+/** A node without power answers nothing, and the usual wait for it would use up the time of the plan. */
+const silentAfterMs = 3000
 
 const redfish = {
   name: 'BMC (Redfish)',
@@ -75,34 +80,45 @@ export default defineCommand({
   },
   examples: [{ say: 'node wake pve3', refuses: 'host-is-on' }],
   async plan({ args, proxmox, cluster, say, services, signal }) {
-    const { nodes } = await readResources(proxmox, signal)
-    const target = findAnyNode(nodes, args.node, cluster)
-    const node = target.name
-    if (isUp(target)) throw new Refused('host-is-on', { node })
-
-    const sender = nodes.find(isUp)?.name
-    if (sender === undefined) throw new Refused('nobody-wakes', { node })
-
-    const means = services.drills.means(node)
-    refuseAmbiguousDevice(means)
-
-    const plan = { title: say('title', { node }), node: sender }
-    if (!hasPowerDevice(means)) {
-      // An address may have been added in a shell since the node was last read.
-      const isManual = (await services.drills.listManualPowerNodes(cluster)).includes(node)
-      return run(nodeWake.job({ node }), {
-        ...plan,
-        obstacle: isManual ? new Refused('power-on-by-hand', { node }) : undefined,
-        shows: [{ name: say('by'), value: sender }],
-        explain: { shell: [`pvenode wakeonlan ${node}   # ${sender}`], clicks: [say('click', { node })] },
+    const { drills } = services
+    const planByDevice = (payload: { node: string; isClusterSilent?: true }, via: string): Plan => {
+      const { node } = payload
+      const device = drills.means(node).restore === 'redfish' ? redfish : webhook
+      return run(nodeWake.job(payload), {
+        title: say('title', { node }),
+        node: via,
+        shows: [{ name: say('device'), value: device.name }],
+        explain: { shell: [device.shell], clicks: [say('deviceClick', { node })] },
       })
     }
 
-    const device = means.restore === 'redfish' ? redfish : webhook
+    // After a power cut no node answers, and a power device needs none.
+    const needsNoNode = hasPowerDevice(drills.means(args.node))
+    const limits = needsNoNode ? { signal, timeoutMs: silentAfterMs } : { signal }
+    const resources = await proxmox.resources(limits).catch((error: unknown) => {
+      if (error instanceof Unreachable && needsNoNode) return 'silent' as const
+      throw error
+    })
+    if (resources === 'silent') return planByDevice({ node: args.node, isClusterSilent: true }, noNode)
+
+    const target = findAnyNode(resources.nodes, args.node, cluster)
+    const node = target.name
+    if (isUp(target)) throw new Refused('host-is-on', { node })
+
+    const sender = resources.nodes.find(isUp)?.name
+    const means = drills.means(node)
+    if (hasPowerDevice(means)) return planByDevice({ node }, sender ?? noNode)
+    if (sender === undefined) throw new Refused('nobody-wakes', { node })
+    refuseAmbiguousDevice(means)
+
+    // An address may have been added in a shell since the node was last read.
+    const isManual = (await drills.listManualPowerNodes(cluster)).includes(node)
     return run(nodeWake.job({ node }), {
-      ...plan,
-      shows: [{ name: say('device'), value: device.name }],
-      explain: { shell: [device.shell], clicks: [say('deviceClick', { node })] },
+      title: say('title', { node }),
+      node: sender,
+      obstacle: isManual ? new Refused('power-on-by-hand', { node }) : undefined,
+      shows: [{ name: say('by'), value: sender }],
+      explain: { shell: [`pvenode wakeonlan ${node}   # ${sender}`], clicks: [say('click', { node })] },
     })
   },
 })

@@ -14,7 +14,11 @@ const backWithinMs = 900_000
  * command twice does no harm.
  */
 export default defineWorker({
-  payload: z.object({ node: z.string() }),
+  payload: z.object({
+    node: z.string(),
+    /** No node answered when it was ordered, so this one may be the first. */
+    isClusterSilent: z.boolean().optional(),
+  }),
   needs: [reads.cluster, { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] }],
   locks: ({ node }) => [`node:${node}`],
   text: {
@@ -67,9 +71,10 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload: { node }, proxmox, drills, change, step, until, shows, say, words }) {
+  async run({ payload: { node, isClusterSilent = false }, proxmox, drills, change, step, until, shows, say, words }) {
     const means = drills.means(node)
     const hasDevice = hasPowerDevice(means)
+    const readState = () => readNodeState(proxmox, node, { isAlone: isClusterSilent })
 
     if (means.restore === 'redfish') {
       const powerState = await step('send', () => drills.readPower(node), 2)
@@ -79,7 +84,7 @@ export default defineWorker({
     await change('send', {
       call: hasDevice ? `power ${node} on` : `POST /nodes/${node}/wakeonlan`,
       id: node,
-      isDone: async () => (await readNodeState(proxmox, node)).online,
+      isDone: async () => (await readState()).online,
       async send() {
         if (hasDevice) return switchOnByDevice({ drills, words }, node)
 
@@ -96,13 +101,13 @@ export default defineWorker({
 
     return step('back', async () => {
       const findOnlineState = async () => {
-        const state = await readNodeState(proxmox, node)
-        // One node may be too few for quorum. Then it is back once another member sees it.
-        return state.online && (state.quorate || state.seenBy !== node) ? state : undefined
+        const state = await readState()
+        // One node may be too few for quorum. Then it is back once another member sees it, if there is one.
+        return state.online && (state.quorate || state.seenBy !== node || isClusterSilent) ? state : undefined
       }
 
       const onlineState = await until(findOnlineState, { everyMs: 2000, withinMs: backWithinMs })
-      if (!onlineState && lacksApi(await readNodeState(proxmox, node))) throw new Refused('node-without-api', { node })
+      if (!onlineState && lacksApi(await readState())) throw new Refused('node-without-api', { node })
       if (!onlineState) throw new Refused('not-woken', { node })
       return {
         verified: known(onlineState.liveness),

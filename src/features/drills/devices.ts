@@ -28,7 +28,7 @@ export function openDevices(
   sources: Config['power'],
   labControl: string | undefined,
   scope: ClusterScope = onlyCluster,
-): Pick<DrillServices, 'means' | 'power' | 'testPower' | 'readPower' | 'network'> {
+): Pick<DrillServices, 'means' | 'listPowerEntries' | 'power' | 'testPower' | 'readPower' | 'network'> {
   const isLab = labControl !== undefined
 
   const entries = listEntries(sources)
@@ -63,6 +63,7 @@ export function openDevices(
       const restore = chooseRestoreMethod(findSource(node))
       return { power: restore !== 'wake' && restore !== 'person', network: isLab, storage: isLab, restore }
     },
+    listPowerEntries: () => [...new Set(entries.map(({ name }) => name))].sort(),
     power: async (node, to) => openDevice(node).switchTo(to),
     testPower: async (node) => openDevice(node).test(),
     async readPower(node) {

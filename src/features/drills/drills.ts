@@ -22,6 +22,9 @@ export interface Drills {
   /** Tells a drill that has asked for help that somebody has handled its node, so that it stops waiting. */
   markHandled(drill: string, by: Identity): Promise<'marked' | 'not-asked'>
 
+  /** The node names under `power` in quorum.yaml. `means` says which of them have a device in this cluster. */
+  listPowerEntries(): string[]
+
   /** Draws a picture as a `data:` URL. A failure is only logged, because a report is complete without its picture. */
   draw(picture: Picture): Promise<string | undefined>
 

@@ -1,11 +1,14 @@
 /** What `cluster start` answers and orders without a shutdown to undo. */
 import { expect, onTestFinished, test } from 'vitest'
-import { cutPower } from '../../../../src/simulator/power.ts'
+import { Secret } from '../../../../src/core/secret.ts'
+import { openDevices } from '../../../../src/features/drills/devices.ts'
+import { cutPower, powerOn } from '../../../../src/simulator/power.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
+import { simInstallation } from '../../../fixtures/sim-installation.ts'
 import { until } from '../../../until.ts'
 
-async function openHarness(): Promise<CommandHarness> {
-  const harness = await CommandHarness.open()
+async function openHarness(options = {}): Promise<CommandHarness> {
+  const harness = await CommandHarness.open(options)
   onTestFinished(() => harness.close())
   return harness
 }
@@ -24,6 +27,27 @@ test('after a power cut it changes nothing, and offers to power on a node that i
   for (const node of cluster.nodes.slice(0, 2)) cutPower(cluster, node)
   await until(async () => (await harness.say('cluster start')).text?.startsWith('No node answers.'), 'the answer')
   expect(harness.enqueued).toEqual([])
+})
+
+test('while no node answers it offers the nodes that have a power device, and their buttons work', async () => {
+  const harness = await openHarness({ speed: 100 })
+  const { cluster } = harness.sim
+  const plug = { webhook: new Secret('http://127.0.0.1/plug') }
+  const { means, listPowerEntries } = openDevices({ pve1: plug, pve2: plug }, undefined)
+  const power = async (node: string) => void powerOn(cluster, cluster.nodes.find(({ name }) => name === node)!)
+  Object.assign(harness.drills, { means, listPowerEntries })
+  const installation = await simInstallation(harness, { drills: { means, power } })
+  onTestFinished(() => installation.close())
+  for (const node of cluster.nodes) cutPower(cluster, node)
+
+  const { actions = [] } = await harness.say('cluster start')
+  expect(actions.map(({ line }) => line)).toEqual(['node wake pve1', 'node wake pve2', 'status'])
+
+  expect((await installation.carryOut('node wake pve1')).card).toMatchObject({
+    title: 'pve1 is online: 1 of 3 votes',
+    state: 'warning',
+  })
+  expect((await installation.carryOut('node wake pve2')).card.title).toBe('pve2 is online: 2 of 3 votes')
 })
 
 test('with at: it can be ordered before the shutdown', async () => {
