@@ -38,8 +38,9 @@ class Place {
     return isMap(this.value) ? Object.keys(this.value).map((key) => this.at(key)) : []
   }
 
+  /** Its accents are composed, as the schema does with names. */
   get text(): string | undefined {
-    return typeof this.value === 'string' ? this.value : undefined
+    return typeof this.value === 'string' ? this.value.normalize('NFC') : undefined
   }
 
   get isGiven(): boolean {

@@ -1,4 +1,5 @@
 /** What the steps of `quorum setup` for Slack, Discord and the web chat have in common. */
+import { isSameName } from '../../cluster/access/team-record.ts'
 import { apiUrl } from '../../config/network-kinds.ts'
 import type { Config } from '../../config.ts'
 import { closestMatches } from '../../core/parsing/closest-matches.ts'
@@ -33,11 +34,9 @@ export interface ChatAnswers {
 
 const describeNamed = ({ id, names }: Named): string => `${names[0]} (${id})`
 
-const fold = (name: string): string => name.normalize('NFC').toLowerCase()
-
 /** Only a whole name counts, and only if nobody else has it: the answer decides who becomes admin. */
 export function findByNameOrId(typed: string, candidates: Named[], say: Say): Named {
-  const matches = candidates.filter(({ id, names }) => id === typed || names.some((name) => fold(name) === fold(typed)))
+  const matches = candidates.filter(({ id, names }) => id === typed || names.some((name) => isSameName(name, typed)))
 
   const [match, another] = matches
   if (another)

@@ -39,7 +39,8 @@ export interface Roster {
   names: Map<Member, string>
 }
 
-export const isSameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
+export const isSameName = (a: string, b: string): boolean =>
+  a.normalize('NFC').toLowerCase() === b.normalize('NFC').toLowerCase()
 
 /** Members are matched with the file by account, never by name: a namesake who is added to the file later is somebody else. */
 export function buildRoster(configured: readonly Person[], members: readonly Member[]): Roster {
