@@ -39,10 +39,6 @@ export interface UpsThresholds {
   lowRuntimeSeconds?: number
   /** `battery.charge.low` */
   lowChargePercent?: number
-  /** `ups.delay.shutdown`: from NUT's command until the output is cut. */
-  offDelaySeconds?: number
-  /** `driver.flag.ignorelb`: the driver applies the two thresholds itself, whatever the device says. */
-  ignoresDeviceLow?: boolean
 }
 
 /** Why a UPS gave no status. None of these means that the power has failed. */

@@ -54,7 +54,7 @@ test('an empty battery cuts the power of every node, and none starts until the m
   expect(listPower()).toEqual(['on', 'on', 'on'])
   await clock.advance(2)
   expect(listPower()).toEqual(['off', 'off', 'off'])
-  expect(await readNutUps(ups)).toEqual({ state: 'unknown', fault: 'switched-off' })
+  expect(await readNutUps(ups)).toMatchObject({ source: 'battery', isBatteryLow: true, runtimeSeconds: 0 })
 
   await post('nodes/pve1', { power: 'on' })
   expect(listPower()).toEqual(['off', 'off', 'off'])

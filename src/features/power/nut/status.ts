@@ -124,13 +124,10 @@ function listWarnings({ words, isDraining }: Clues, source: UpsStatus['source'],
 function readThresholds(variables: Variables): UpsThresholds {
   const lowRuntimeSeconds = parseMeasure(variables.get('battery.runtime.low'), longestRuntimeSeconds)
   const lowChargePercent = parseMeasure(variables.get('battery.charge.low'), 100)
-  const offDelaySeconds = parseMeasure(variables.get('ups.delay.shutdown'), longestRuntimeSeconds)
 
   const thresholds: UpsThresholds = {}
   if (lowRuntimeSeconds !== undefined) thresholds.lowRuntimeSeconds = lowRuntimeSeconds
   if (lowChargePercent !== undefined) thresholds.lowChargePercent = lowChargePercent
-  if (offDelaySeconds !== undefined) thresholds.offDelaySeconds = offDelaySeconds
-  if (variables.has('driver.flag.ignorelb')) thresholds.ignoresDeviceLow = true
   return thresholds
 }
 

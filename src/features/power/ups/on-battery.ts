@@ -66,9 +66,9 @@ const isDead = ({ silentSinceMs }: Outage, nowMs: number): boolean =>
 
 /** What is remembered must not shut down a cluster that has come back. After a restart, `upsd` also gets time to come up. */
 function needsNewReason(outage: Outage, { reading, nowMs }: Facts): boolean {
-  if (reading.state === 'read') return false
-  if (outage.isStatusOutdated) return true
-  return outage.countdown?.state === 'lost' && !isDead(outage, nowMs)
+  const isSilent = reading.state === 'unknown'
+  if (outage.isStatusOutdated) return isSilent || outage.isOrderedOnMains === true
+  return isSilent && outage.countdown?.state === 'lost' && !isDead(outage, nowMs)
 }
 
 /** NUT's own shutdown has begun, or has already taken `upsd` with it. The UPS is about to cut its output. */

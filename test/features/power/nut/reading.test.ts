@@ -8,7 +8,11 @@ describe('the status of a UPS', () => {
   test.each([
     ['OL', 'mains', false],
     ['OL CHRG LB', 'mains', true],
-    ['ALARM OL RB ECO', 'mains', false],
+    ['OL HB TRIM ECO', 'mains', false],
+    ['BOOST', 'mains', false],
+    ['OB OFF OB', 'battery', false],
+    ['OB LB OFF', 'battery', true],
+    ['OL OB LB', 'battery', true],
     ['OL DISCHRG', 'mains', false],
     ['OB DISCHRG', 'battery', false],
     ['OB LB', 'battery', true],
@@ -18,23 +22,52 @@ describe('the status of a UPS', () => {
     expect(interpret({ 'ups.status': status })).toEqual({ state: 'read', source, isBatteryLow })
   })
 
-  test('a forced shutdown counts as a low battery, also with the mains on', () => {
-    expect(interpret({ 'ups.status': 'FSD OL' })).toEqual({
-      state: 'read',
-      source: 'battery',
-      isBatteryLow: true,
-      isForcedShutdown: true,
+  test.each([
+    ['OL DISCHRG', '0.0', '30', 'battery'],
+    ['OL DISCHRG', '0', '100', 'battery'],
+    ['OL DISCHRG LB', '230', '100', 'mains'],
+    ['OL DISCHRG LB', '', '100', 'mains'],
+    ['OL DISCHRG', '', '30', 'battery'],
+    ['OL CHRG DISCHRG', '', '30', 'mains'],
+    ['OL', '0', '100', 'mains'],
+    ['OB', '230', '100', 'battery'],
+    ['OB CAL LB', '120', '20', 'calibration'],
+    ['OB CAL', '3', '20', 'battery'],
+    ['OB NOVEL BYPASS', '', '20', 'battery'],
+    ['LB', '0', '5', 'battery'],
+  ])('%s with "%s" V and a charge of %s means %s', (status, volts, charge, source) => {
+    expect(interpret({ 'ups.status': status, 'input.voltage': volts, 'battery.charge': charge })).toMatchObject({
+      source,
     })
   })
 
   test.each([
-    ['OL OB LB', 'unreadable'],
+    ['OL RB', { kind: 'replace-battery' }],
+    ['BYPASS', { kind: 'bypass' }],
+    ['OL OVER', { kind: 'overload' }],
+    ['OL OFF', { kind: 'output-off' }],
+    ['OL DISCHRG', { kind: 'discharging' }],
+    ['FSD OL', { kind: 'forced-flag' }],
+    ['ALARM OL', { kind: 'alarm', detail: 'Fan failure!' }],
+    ['OL OVERHEAT', { kind: 'unfamiliar', detail: 'OVERHEAT' }],
+  ])('%s is mains with a warning', (status, warning) => {
+    const others = { 'ups.alarm': 'Fan `failure!', 'input.voltage': '230', 'battery.charge': '60' }
+    expect(interpret({ 'ups.status': status, ...others })).toMatchObject({ source: 'mains', warnings: [warning] })
+  })
+
+  test('comes with the thresholds that are in force', () => {
+    const limits = { 'battery.runtime.low': '300', 'battery.charge.low': '-1' }
+    expect(interpret({ 'ups.status': 'OL', ...limits })).toHaveProperty('thresholds', {
+      lowRuntimeSeconds: 300,
+    })
+  })
+
+  test.each([
     ['LB', 'unreadable'],
     ['OBSOLETE', 'unreadable'],
     ['', 'unreadable'],
     ['WAIT', 'stale'],
-    ['OL OFF', 'switched-off'],
-    ['OB LB OFF', 'switched-off'],
+    ['OFF', 'switched-off'],
   ])('"%s" is unknown', (status, fault) => {
     expect(interpret({ 'ups.status': status, 'battery.runtime': '5' })).toEqual({ state: 'unknown', fault })
   })

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { Message } from '../../../../src/core/message.ts'
 import type { ShutdownPhase, ShutdownRecord } from '../../../../src/features/power/shutdown-record.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
+import { PowerFailure } from '../ups/power-failure.ts'
 
 const rule = { runtimeLeftMs: 600_000, countdownMs: 60_000, forceAfterMs: 120_000, stableForMs: 300_000 }
 const onMains = {
@@ -22,6 +23,7 @@ afterAll(() => harness.close())
 beforeEach(() => {
   harness.power.ups = onMains
   harness.power.rule = rule
+  harness.power.upsState = { version: 0 }
   harness.power.shutdowns.clear()
 })
 
@@ -76,6 +78,23 @@ test('a forced shutdown is not called a power cut or a low battery', async () =>
 
   expect(title).toContain('forced shutdown')
   expect(text).not.toContain('low')
+})
+
+test('a worn battery makes the card a warning', async () => {
+  harness.power.ups = { ...onMains, warnings: [{ kind: 'replace-battery' }] }
+  const card = await harness.say('ups')
+
+  expect([card.state, listValues(card, 'Warning')]).toEqual(['warning', [expect.stringContaining('worn out')]])
+})
+
+test('a UPS that fell silent on battery is shown with its last reading, and the rule goes on', async () => {
+  harness.power.ups = { state: 'unknown', fault: 'stale' }
+  harness.power.upsState = new PowerFailure().reads('battery').reads('stale').state
+  const card = await harness.say('ups')
+
+  expect(card.text).toContain('The UPS is on battery. The battery is at 83 %')
+  expect(listValues(card, 'Warning')[0]).toContain('Silence does not hold the shutdown')
+  expect(card.actions).toMatchObject([{ line: 'cluster shutdown' }])
 })
 
 test('stale data is said to be unknown, in Spanish too', async () => {

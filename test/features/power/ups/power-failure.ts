@@ -1,3 +1,6 @@
+import { judgeReading } from '../../../../src/features/power/nut/judge.ts'
+import { UpsObserver } from '../../../../src/features/power/nut/observer.ts'
+import { interpretVariables } from '../../../../src/features/power/nut/status.ts'
 import type { UpsRule, UpsStatus } from '../../../../src/features/power/power.ts'
 import type { Facts, Outage, RuleJobKind, Stage, UpsState } from '../../../../src/features/power/ups/outage.ts'
 import { type AbortResult, abort, advance } from '../../../../src/features/power/ups/ups-state.ts'
@@ -47,6 +50,9 @@ export class PowerFailure {
   readonly orders: RuleJobKind[] = []
   readonly history: UpsState[] = []
 
+  #uptimeMs = 30 * 86_400_000
+  #observer = new UpsObserver(() => this.#uptimeMs)
+
   get outage(): Outage | undefined {
     return this.state.outage
   }
@@ -62,11 +68,29 @@ export class PowerFailure {
 
   /** Polls for so many seconds. */
   reads(name: keyof typeof readings, seconds = pollSeconds): this {
-    this.facts.reading = readings[name]
+    return this.#polls(readings[name], seconds)
+  }
+
+  /** Polls a UPS that has these words as its status, and a full battery. */
+  says(status: string, seconds = pollSeconds): this {
+    const variables = { 'ups.status': status, 'battery.charge': '100', 'battery.runtime': '1800' }
+    return this.#polls(interpretVariables(new Map(Object.entries(variables))) as Facts['reading'], seconds)
+  }
+
+  /** What a job or a command makes of the last reading. */
+  get judged(): Facts['reading'] {
+    const witnessed = { ...new UpsObserver().recall(), machineUptimeMs: this.#uptimeMs }
+    return judgeReading(this.state, { ...this.facts, witnessed })
+  }
+
+  #polls(reading: Facts['reading'], seconds: number): this {
+    this.facts.reading = reading
 
     for (let passed = 0; passed < seconds; passed += pollSeconds) {
-      this.facts.nowMs += pollSeconds * 1000
+      this.pauses(pollSeconds)
+      this.facts.witnessed = { ...this.#observer.recall(), machineUptimeMs: this.#uptimeMs }
       this.state = advance(this.state, this.facts)
+      this.#observer.note(this.facts)
       this.history.push(this.state)
 
       const order = this.outage?.order
@@ -79,6 +103,23 @@ export class PowerFailure {
 
   /** Nobody polls for so many seconds. */
   pauses(seconds: number): this {
+    this.#uptimeMs += seconds * 1000
+    return this.setsClock(seconds)
+  }
+
+  /** A new process takes over after so many seconds. */
+  restarts(seconds: number): this {
+    this.#observer = new UpsObserver(() => this.#uptimeMs)
+    return this.pauses(seconds)
+  }
+
+  reboots(seconds: number): this {
+    this.#uptimeMs = 0
+    return this.restarts(seconds)
+  }
+
+  /** Moves the wall clock alone. */
+  setsClock(seconds: number): this {
     this.facts.nowMs += seconds * 1000
     return this
   }

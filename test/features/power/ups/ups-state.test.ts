@@ -9,12 +9,12 @@ describe('the UPS rule on battery', () => {
 
   it.each(['battery', 'noRuntime'] as const)('only watches while the UPS reads %s', (reading) => {
     const failure = new PowerFailure().reads(reading, 300)
-    expect([failure.stage, failure.orders, failure.outage?.page]).toEqual(['watching', [], undefined])
+    expect([failure.stage, failure.orders]).toEqual(['watching', []])
   })
 
-  it.each(['critical', 'low'] as const)('counts down in full, pages and orders one shutdown at %s', (reading) => {
+  it.each(['critical', 'low'] as const)('counts down in full and orders one shutdown at %s', (reading) => {
     const failure = new PowerFailure().reads(reading, 62)
-    expect([failure.stage, failure.orders, failure.outage?.page]).toEqual(['counting', [], { state: 'due' }])
+    expect([failure.stage, failure.orders]).toEqual(['counting', []])
 
     expect(failure.reads(reading, 300).orders).toEqual(['shutdown'])
   })
@@ -23,7 +23,7 @@ describe('the UPS rule on battery', () => {
     const failure = new PowerFailure()
     failure.facts.rule = undefined
     failure.reads('low', 300)
-    expect([failure.stage, failure.orders, failure.outage?.page]).toEqual(['no-rule', [], undefined])
+    expect([failure.stage, failure.orders]).toEqual(['no-rule', []])
   })
 
   it('takes one odd reading for no reason, also if two workers get it at once', () => {
@@ -43,18 +43,6 @@ describe('the UPS rule on battery', () => {
     expect([failure.orders, failure.outage?.failureCount]).toEqual([['shutdown'], 9])
   })
 
-  it('holds the countdown while the UPS is silent, and begins it again afterwards', () => {
-    const failure = new PowerFailure().reads('critical', 60).reads('stale', 600)
-    expect([failure.orders, failure.state.silence?.phase]).toEqual([[], 'alerted'])
-
-    expect(failure.reads('critical', 62).orders).toEqual([])
-    expect(failure.reads('critical').orders).toEqual(['shutdown'])
-  })
-
-  it('pages when the UPS falls silent on battery', () => {
-    expect(new PowerFailure().reads('battery').reads('stale', 22).outage?.page).toEqual({ state: 'due' })
-  })
-
   it('orders nothing during the shutdown of a person, and takes over if that fails', () => {
     const failure = new PowerFailure()
     failure.facts.runningJob = 'shutdown'
@@ -66,7 +54,7 @@ describe('the UPS rule on battery', () => {
 
   it('orders nothing for a cluster that is down', () => {
     const failure = new PowerFailure().hasRecord('down', 'person').reads('low', 300)
-    expect([failure.stage, failure.orders, failure.outage?.page]).toEqual(['down', [], undefined])
+    expect([failure.stage, failure.orders]).toEqual(['down', []])
   })
 
   it('protects a cluster that was switched on by hand after a shutdown', () => {
@@ -112,7 +100,7 @@ describe('a countdown that is found after a restart', () => {
   })
 
   it('begins again if the clock was set back', () => {
-    const failure = new PowerFailure().reads('critical', 50).pauses(-3600).reads('critical', 64)
+    const failure = new PowerFailure().reads('critical', 50).restarts(0).setsClock(-3600).reads('critical', 64)
     expect(failure.orders).toEqual(['shutdown'])
   })
 
