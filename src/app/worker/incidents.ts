@@ -18,6 +18,7 @@ import { openOncall } from '../oncall.ts'
 import { openPower } from '../power.ts'
 import { type Runtime, words } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'
+import { startOutageReporter } from './ups.ts'
 
 /** Starts the loops that update the incidents of each cluster. Every worker process runs these loops. */
 export function startIncidentUpdaters(
@@ -33,7 +34,7 @@ export function startIncidentUpdaters(
   const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
   const power = openPower(runtime)
 
-  return config.clusters.flatMap(({ name: cluster, pollMs }) => {
+  return config.clusters.flatMap(({ name: cluster, pollMs, ups }) => {
     const events = openEventLog(runtime, cluster)
     const devices = openDevices(config.power, labControl, scopeOfNodes(runtime, cluster))
     const read: ReadCluster = (options) => readCluster(clusters.get(cluster), options)
@@ -83,7 +84,8 @@ export function startIncidentUpdaters(
       now: Date.now,
       onError: (error) => log.warn({ cluster, error: error.message }, 'the end of a shutdown could not be checked'),
     })
-    return [updater.start(), follower.start()]
+    const loops = [updater.start(), follower.start()]
+    return ups ? [...loops, startOutageReporter(runtime, { cluster, lab })] : loops
   })
 }
 

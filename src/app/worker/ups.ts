@@ -1,18 +1,19 @@
 import type { Enqueue } from '../../core/orders/order.ts'
 import { repeat } from '../../core/repeat.ts'
+import { createReader } from '../../features/incidents/cards/incident-lines.ts'
 import { pagerClient } from '../../features/incidents/oncall/pagerduty.ts'
-import { pageOncall, syncPager } from '../../features/power/ups/alert-oncall.ts'
+import { resolveFormerPagerAlert } from '../../features/power/ups/former-pager-alert.ts'
+import { OutageReporter } from '../../features/power/ups/outage-reporter.ts'
 import { RuleJobs } from '../../features/power/ups/rule-jobs.ts'
 import { UpsMonitor } from '../../features/power/ups/ups-monitor.ts'
 import { UpsStore } from '../../features/power/ups/ups-store.ts'
-import { openRecipients } from '../contacts.ts'
 import { openIncidents } from '../incidents.ts'
-import { openOncall, openPages } from '../oncall.ts'
 import { openPower } from '../power.ts'
-import type { Runtime } from '../runtime.ts'
+import { type Runtime, words } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'
 
 const pollEveryMs = 2000
+const reportEveryMs = 500
 const pagerEveryMs = 5000
 
 /** A job needs a place for its card, also if nobody can read it there. */
@@ -42,7 +43,7 @@ export function startUpsMonitors(runtime: Runtime, options: Options): { close():
     if (!send) continue
 
     const warn = ({ message }: Error) => log.warn({ cluster, error: message }, 'the pager was not told of the outage')
-    const sync = () => syncPager({ cluster, store, send, onRefused: warn })
+    const sync = () => resolveFormerPagerAlert({ cluster, store, send, onRefused: warn })
     loops.push(repeat(sync, { everyMs: pagerEveryMs, signal, onError: warn }))
   }
 
@@ -58,25 +59,15 @@ function openMonitor(
   runtime: Runtime,
   { cluster, store, enqueue, lab }: Options & { cluster: string; store: UpsStore },
 ) {
-  const { config, access, audit, outbox, runs, locks, seal } = runtime
+  const { config, audit, outbox, runs, locks, seal } = runtime
   const hash = (value: unknown) => seal.name(value)
   const posts = openIncidents(runtime, lab).posts(cluster)
   const events = openEventLog(runtime, cluster)
-  const { readerOf } = openRecipients(runtime)
 
   const findPlace = () => {
     const [post] = posts
     const place = post ? { target: post.target, language: post.reader.language } : placeWithoutChannels
     return { ...place, tz: config.oncall.tz }
-  }
-  const paging = {
-    cluster,
-    hash,
-    oncall: openOncall(runtime),
-    pages: openPages(runtime),
-    languageOf: async (person: string) => (await readerOf(person)).language,
-    nameOf: (identity: string) => access.nameOf(identity),
-    now: Date.now,
   }
 
   return new UpsMonitor({
@@ -97,7 +88,7 @@ function openMonitor(
       audit: audit.log.append,
       trail: audit.trail,
     }),
-    page: (outage) => pageOncall(outage, paging),
+    toCardTime: openCardClock(runtime),
     async readClusterSeenAtMs() {
       const poll = await events.lastPoll()
       return poll?.view.state === 'fresh' ? poll.at : undefined
@@ -106,9 +97,55 @@ function openMonitor(
   })
 }
 
-/** An outage counts as critical, so the pager is told if the policy for critical incidents uses it. */
 function openPagerClient({ config }: Runtime): ReturnType<typeof pagerClient> | undefined {
-  const { pager, policy } = config.oncall
-  const isInPolicy = policy.critical.some(({ notify }) => notify.includes('pager'))
-  return pager?.key && isInPolicy ? pagerClient({ url: pager.url, key: pager.key }) : undefined
+  const { pager } = config.oncall
+  return pager?.key ? pagerClient({ url: pager.url, key: pager.key }) : undefined
+}
+
+/** Starts the loop that makes an incident of each power cut of a cluster. */
+export function startOutageReporter(
+  runtime: Runtime,
+  { cluster, lab }: { cluster: string; lab: boolean },
+): { stop(): Promise<void> } {
+  const { config, access, outbox, log, queueRedis, prefix, seal, now } = runtime
+  const { store, posts } = openIncidents(runtime, lab)
+  const reporter = new OutageReporter({
+    cluster,
+    ups: new UpsStore(queueRedis, prefix, seal),
+    incidents: store,
+    power: openPower(runtime),
+    severities: config.oncall.severity,
+    outbox,
+    posts: posts(cluster),
+    readerIn: (language) => createReader(words, access, { language, tz: config.oncall.tz }),
+    toCardTime: openCardClock(runtime),
+    hash: (value) => seal.name(value),
+    now,
+  })
+
+  const stop = new AbortController()
+  const onError = (err: Error) => log.error({ cluster, err }, 'the incident of a power cut could not be updated')
+  const loop = repeat(() => reporter.report(), { everyMs: reportEveryMs, signal: stop.signal, onError })
+  return {
+    stop() {
+      stop.abort()
+      return loop
+    },
+  }
+}
+
+const labTimesByRuntime = new WeakMap<Runtime, Map<number, number>>()
+
+/** The clock of a lab can run fast or stand still. So each moment is converted once, and then stays the same on all cards. */
+function openCardClock(runtime: Runtime): (ms: number) => number {
+  const { labTime } = runtime
+  if (!labTime) return (ms) => ms
+
+  const labTimes = labTimesByRuntime.get(runtime) ?? new Map<number, number>()
+  labTimesByRuntime.set(runtime, labTimes)
+  return (ms) => {
+    const labMs = labTimes.get(ms) ?? Math.round(ms + labTime() - Date.now())
+    labTimes.set(ms, labMs)
+    return labMs
+  }
 }

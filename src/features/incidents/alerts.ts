@@ -2,6 +2,7 @@ import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isHarmless } from './effects.ts'
 import { beginsFault, isAmongFaults, isDeath } from './faults/guest-fault.ts'
 import type { Incident, Problem } from './incidents.ts'
+import { isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { isWorse } from './severity.ts'
 import { append, msBetween } from './timeline.ts'
 
@@ -22,6 +23,11 @@ const hasValidAcknowledgement = ({ ack }: Incident, now: number): boolean =>
  */
 export function mustAlert(incident: Incident, event: ClusterEvent, problem: Problem | undefined, now: number): boolean {
   if (isHarmless(event)) return false
+
+  // Whoever acknowledged a power cut did not know of a deadline yet.
+  if (isUrgentPowerEvent(event)) return true
+  if (isPowerCut(incident)) return event.kind === 'ups.still-on-battery' && incident.state === 'open'
+
   if (isWorse(event.severity, incident.severity)) return true
 
   const { state, problems, reopenedAt, node } = incident

@@ -96,14 +96,20 @@ function applyEvent(
   }
 }
 
+/** The id of the incident that an event begins. */
+export const nameIncident = (
+  { cluster, key }: Pick<ClusterEvent, 'cluster' | 'key'>,
+  makeId: Context['makeId'],
+): string => `i-${makeId(['incident', cluster, key]).toLowerCase().slice(0, 8)}`
+
 function newIncident(event: ClusterEvent, others: readonly Incident[], context: Context): Incident {
-  const { kind, cluster, key, at, severity } = event
+  const { kind, cluster, at, severity } = event
   const subject = subjectOf(event)
   const isNotice = severity === 'info'
   const now = new Date(context.now).toISOString()
   const previous = newestFirst(others).find((other) => other.subject === subject && !other.isNotice)
   return {
-    id: `i-${context.makeId(['incident', cluster, key]).toLowerCase().slice(0, 8)}`,
+    id: nameIncident(event, context.makeId),
     cluster,
     subject,
     kind,

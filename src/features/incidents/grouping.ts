@@ -3,6 +3,7 @@ import { endedBy, isGuestProblem, isHarmless, problemOf, subjectOf } from './eff
 import { beginsFault, endsFault, isAmongFaults, isFaultEvent } from './faults/guest-fault.ts'
 import { type Incident, isActive } from './incidents.ts'
 import { isOutage, isOutageEvent } from './outage.ts'
+import { coversOutage, isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { msBetween } from './timeline.ts'
 
 /** Guests that fail within this time are assumed to have one cause. */
@@ -180,6 +181,18 @@ export const groupingRules: readonly GroupingRule[] = [
     ],
     among: 'resolved',
     matches: isAlreadyOver,
+  },
+  {
+    name: 'mains that fail again before they were stable, or a countdown after a person resolved the power cut',
+    example: [
+      { kind: 'ups.on-battery', values: { outage: 1 } },
+      resolvedByPerson,
+      { kind: 'ups.countdown', values: { outage: 1 }, after: 600 },
+    ],
+    among: 'resolved',
+    reopens: true,
+    matches: (incident, event) =>
+      (isPowerCut(event) || isUrgentPowerEvent(event)) && coversOutage(incident, event.values?.outage),
   },
   {
     name: 'the same problem again within a minute',

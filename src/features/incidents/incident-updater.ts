@@ -15,6 +15,7 @@ import type { CommittedEvents, IncidentStore, ReadPosition } from './incident-st
 import { type Incident, isActive } from './incidents.ts'
 import type { Window } from './oncall/oncall.ts'
 import { findCephOutage, findHaObstacles } from './outage.ts'
+import { isPowerCut } from './power-cut.ts'
 import { needsGuests, type Observation, refreshIncident } from './refresh-incident.ts'
 import { separateExpected } from './separate-expected.ts'
 import type { Severities } from './severity.ts'
@@ -225,7 +226,8 @@ export class IncidentUpdater {
     const logged = await events.read(position.cursor, mostEvents)
     if (logged.length === 0 && position.pending.length === 0) return undefined
 
-    const incidents = await this.#readRecent()
+    // A power cut says nothing about whether the cluster behaves as its jobs expect.
+    const incidents = (await this.#readRecent()).filter((incident) => !isPowerCut(incident))
     const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
     const namedEvents = await this.#observer.addGuestNames(logged.map(({ event }) => event))
     const { expected, unexpected, pending } = separateExpected(namedEvents, await expectations(), {

@@ -1,5 +1,6 @@
 import { type Incident, isActive } from './incidents.ts'
 import type { Window } from './oncall/oncall.ts'
+import { isPowerCut } from './power-cut.ts'
 
 /** What maintenance of a node is expected to cause. Other events notify people even during the window. */
 const expectedKinds = new Set([
@@ -16,6 +17,9 @@ const expectedKinds = new Set([
 
 /** The maintenance window that explains all open problems of an incident; a window for a whole cluster explains all. */
 export function findMaintenance(incident: Incident, windows: readonly Window[], at: number): Window | undefined {
+  // The battery runs out whatever work was announced.
+  if (isPowerCut(incident)) return undefined
+
   return windows.find((window) => {
     if (window.cluster !== incident.cluster || at < window.from || at >= window.until) return false
     if (window.node === undefined) return true

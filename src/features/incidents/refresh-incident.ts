@@ -7,6 +7,7 @@ import { type Affected, type Incident, isActive, type Problem } from './incident
 import { labelMaintenance } from './maintenance.ts'
 import type { Window } from './oncall/oncall.ts'
 import { followsGuests, hasProblem, isOutage, updateOutage } from './outage.ts'
+import { isPowerCut } from './power-cut.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { later, msBetween, raiseVersion } from './timeline.ts'
 
@@ -66,7 +67,8 @@ export function needsGuests(incident: Incident): boolean {
 function markStale(incident: Incident, since: string | undefined): Incident {
   // An incident about lost quorum or lost connections says so itself.
   const explainsStaleness = isOutage(incident) && (hasProblem(incident, 'quorum') || hasProblem(incident, 'unseen'))
-  const staleSince = explainsStaleness ? undefined : since
+  // What is known of a power cut does not come from Proxmox.
+  const staleSince = explainsStaleness || isPowerCut(incident) ? undefined : since
   const isUnchanged = (incident.staleSince === undefined) === (staleSince === undefined)
   return isUnchanged ? incident : { ...incident, staleSince }
 }

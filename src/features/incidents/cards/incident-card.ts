@@ -9,6 +9,7 @@ import { offerFailback } from '../failback/displaced-guests.ts'
 import { describeFaultOutcome, faultIncidentTitle, isFaultIncident, listFaultEvidence } from '../faults/fault-card.ts'
 import { type Affected, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
 import { cephOutageOf, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
+import { readPowerCutCard } from '../power-cut.ts'
 import { describeFailedBackups, failedBackupsOf } from './failed-backups.ts'
 import { aboutGuests, joinSentences, listNames, nameOf } from './guest-sentences.ts'
 import {
@@ -45,7 +46,19 @@ export function incidentCard(incident: Incident, reader: Reader): Message {
 
   const failback = outlook ? undefined : offerFailback(incident, reader.words)
   if (failback) card.actions = [failback]
-  return card
+  return addPowerCut(card, incident, reader)
+}
+
+/** The UPS rule goes on after a person has resolved the incident, so its words and buttons stay. */
+function addPowerCut(card: Message, incident: Incident, reader: Reader): Message {
+  const own = readPowerCutCard(incident, reader)
+  if (!own) return card
+
+  // Abort comes first, so that it does not move under the second click of a double click on Acknowledge.
+  const { fields = [], actions = [] } = card
+  const whole = { ...card, ...own, fields: [...own.fields, ...fields], actions: [...own.actions, ...actions] }
+  const countdownEndsAt = incident.powerCut?.countdownEndsAt
+  return countdownEndsAt === undefined ? whole : { ...whole, countdownEndsAt }
 }
 
 function describeHiddenGuests({ hiddenGuests }: Incident, { words, language }: Reader): string {
@@ -78,6 +91,7 @@ export function incidentTitle(incident: Incident, reader: Reader): string {
     const otherEvents = timeline.length + omittedEntries - 1
     return otherEvents > 0 ? fill(more.others, { line, count: otherEvents }) : line
   }
+  if (incident.powerCut) return incident.powerCut.cards[reader.language].title
   if (isCephIncident(incident)) return cephTitle(incident, reader)
   if (isFaultIncident(incident)) return faultIncidentTitle(incident, reader)
   if (incident.state === 'resolved') return resolvedTitle(incident, line, reader)

@@ -10,6 +10,7 @@ import { holds, type Role } from '../../../core/roles.ts'
 import { failbackLineOf } from '../failback/displaced-guests.ts'
 import { changeIncident } from '../incident-commands.ts'
 import { type Incident, isBroken, type PersonAction } from '../incidents.ts'
+import { isPowerCut } from '../power-cut.ts'
 import { incidentTitle, takeOverAction } from './incident-card.ts'
 import { createReader } from './incident-lines.ts'
 import { describeIncidentOutlook } from './incident-outlook.ts'
@@ -40,6 +41,11 @@ export const incidentClicks: CardClicks = async (clicked, locale, services) => {
   const { id } = incident
   const isTakeOver = action === takeOverAction
   const command = isTakeOver ? undefined : lineOfAction(action)
+
+  // The buttons of the UPS rule are not the incident's to take.
+  const isAbort = action === 'cancel' && !isResolveQuestion(clicked)
+  if (isPowerCut(incident) && (isAbort || command !== undefined)) return undefined
+
   const change = async (what: Pick<PersonAction, 'kind'> & { text?: string }) => {
     await changeIncident(id, { ...what, by: identity, once: event } as PersonAction, { target, card }, locale, services)
   }

@@ -7,6 +7,7 @@ import { cephOutlook, isCephIncident, withCeph } from '../ceph-card.ts'
 import { faultIncidentOutlook, isFaultIncident } from '../faults/fault-card.ts'
 import { type Affected, type Incident, mainEvent } from '../incidents.ts'
 import { findResetNodes, hasProblem, isOutage, newestEvent } from '../outage.ts'
+import { readPowerCutCard } from '../power-cut.ts'
 import { failedBackupsOf } from './failed-backups.ts'
 import { aboutGuests, describeGuests, isKnownStopped, joinSentences, listNames, nameOf } from './guest-sentences.ts'
 import { plural, type Reader, valuesOf } from './incident-lines.ts'
@@ -24,6 +25,8 @@ export interface IncidentOutlook {
 }
 
 export function describeIncidentOutlook(incident: Incident, reader: Reader): IncidentOutlook {
+  const powerCut = readPowerCutCard(incident, reader)
+  if (powerCut) return { broken: powerCut.text, next: '', action: '', commands: [] }
   if (isCephIncident(incident)) return cephOutlook(incident, reader)
   if (isFaultIncident(incident)) return faultIncidentOutlook(incident, reader)
   if (isOutage(incident)) return outageOutlook(incident, reader)

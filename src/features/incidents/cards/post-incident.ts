@@ -2,6 +2,7 @@ import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import type { Target } from '../../../core/message.ts'
 import type { IncidentStore } from '../incident-store.ts'
 import type { Incident } from '../incidents.ts'
+import { findButtonCluster } from '../power-cut.ts'
 import { incidentCard } from './incident-card.ts'
 import { type Reader, threadLines } from './incident-lines.ts'
 
@@ -31,10 +32,11 @@ export async function postIncident(
 ): Promise<void> {
   const lastPostedSeq = await store.shownUpTo(incident.id)
   const entries = incident.timeline.filter(({ seq }) => seq > lastPostedSeq)
+  const cluster = findButtonCluster(incident)
 
   for (const { target, reader } of posts) {
     const key = cardKey(incident.id, target)
-    await outbox.put({ key, target, message: incidentCard(incident, reader), order: incident.version })
+    await outbox.put({ key, target, cluster, message: incidentCard(incident, reader), order: incident.version })
     for (const { line, message, order } of threadLines(incident, entries, reader)) {
       const reply = { ...message, thread: key }
       const lineKey = `${key}${separator}${line}`

@@ -9,6 +9,7 @@ import { incidentCard, incidentTitle } from '../cards/incident-card.ts'
 import type { Reader } from '../cards/incident-lines.ts'
 import type { Post } from '../cards/post-incident.ts'
 import type { Incident, Incidents } from '../incidents.ts'
+import { findButtonCluster } from '../power-cut.ts'
 import type { Oncall } from './oncall.ts'
 import { addPageCard, keepPagesSeconds, type PageCard, readPageCards } from './page-cards.ts'
 import { type OncallContext, type Page, pagesDue, readOncallContext } from './paging.ts'
@@ -128,7 +129,8 @@ export class OncallNotifier {
     const reader = await readerOf(person, identity)
     const card = incidentCard(incident, reader)
     const message = { ...card, title: nameClusterInTitle(card.title, incident.cluster, clusterNames) }
-    await outbox.put({ key, target: identity, message, order: incident.version, language: reader.language })
+    const cluster = findButtonCluster(incident)
+    await outbox.put({ key, target: identity, cluster, message, order: incident.version, language: reader.language })
   }
 
   /** Sends a page once: to its person, or to the channels if it has none. */

@@ -12,10 +12,10 @@ import type { Redis } from '../../../engine/store/redis.ts'
 import type { Seal } from '../../../engine/store/seal.ts'
 import { incidentTitle } from '../cards/incident-card.ts'
 import type { Reader } from '../cards/incident-lines.ts'
-import { escalationSeverity, escalationSteps } from '../faults/urgency.ts'
+import { escalationSeverity } from '../faults/urgency.ts'
 import type { Incident, Incidents } from '../incidents.ts'
 import { type PagerEvent, PagerRefused, PagerUnavailable, type PagerUserAction } from './pagerduty.ts'
-import { escalationStart, type OncallContext } from './paging.ts'
+import { escalationStart, listSteps, type OncallContext } from './paging.ts'
 
 type PagerAction = 'trigger' | 'acknowledge' | 'resolve'
 
@@ -63,7 +63,7 @@ export function pagerDue(
   if (isTriggered) return undefined
 
   const start = escalationStart(incident, context)
-  const step = escalationSteps(incident, context.plan).find(({ notify }) => notify.includes('pager'))
+  const step = listSteps(incident, context.plan).find(({ notify }) => notify.includes('pager'))
   if (start === undefined || !step || start + step.afterMs > context.now) return undefined
 
   const key = sent?.state === 'acknowledged' ? newest + 1 : newest

@@ -2,6 +2,7 @@ import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import { escalationSeverity, escalationSteps } from '../faults/urgency.ts'
 import type { Incident } from '../incidents.ts'
 import { findMaintenance } from '../maintenance.ts'
+import { isPowerCut, judgePowerCut } from '../power-cut.ts'
 import type { Oncall, Swap, Window } from './oncall.ts'
 import { chainAt, quietUntil } from './rotation.ts'
 
@@ -33,7 +34,7 @@ export async function readOncallContext(oncall: Oncall): Promise<OncallContext> 
  * only interrupts them: at its end, the steps that have become due are taken at once.
  */
 export function escalationStart(incident: Incident, { now, plan, windows }: OncallContext): number | undefined {
-  if (findMaintenance(incident, windows, now)) return undefined
+  if (findMaintenance(incident, windows, now) || judgePowerCut(incident) === 'brief') return undefined
 
   let start = Date.parse(incident.alertedAt)
   for (const window of windows) {
@@ -45,6 +46,29 @@ export function escalationStart(incident: Incident, { now, plan, windows }: Onca
   const isQuietNow = quietUntil(now, plan) !== undefined
   if (isQuietNow) return undefined
   return quietUntil(start, plan) ?? start
+}
+
+/**
+ * The escalation steps of an incident. A battery does not wait for later steps, so a critical power cut goes to the person on call
+ * at once whatever the policy says, and an urgent one also to the pager, if the policy uses it at all.
+ */
+export function listSteps(incident: Incident, plan: OncallPlan): OncallPlan['policy']['critical'] {
+  const steps = escalationSteps(incident, plan)
+  if (!isPowerCut(incident) || incident.severity !== 'critical') return steps
+
+  const immediate = steps.filter(({ afterMs }) => afterMs === 0).flatMap(({ notify }) => notify)
+  const later = steps.filter(({ afterMs }) => afterMs > 0)
+  if (!immediate.includes('person')) immediate.unshift('person')
+
+  const isPagerLate = later.some(({ notify }) => notify.includes('pager'))
+  if (isPagerLate && judgePowerCut(incident) === 'urgent') immediate.push('pager')
+  return [{ afterMs: 0, notify: immediate }, ...later]
+}
+
+/** The first alert comes with the card. Those of a power cut have the UPS rule's messages, unless an acknowledgement has expired. */
+function isKnownInChannels(incident: Incident): boolean {
+  if (!isPowerCut(incident)) return incident.alerts === 1
+  return !incident.timeline.some(({ act, at }) => act?.kind === 'expired' && at === incident.alertedAt)
 }
 
 /** Reminders are at least this far apart. */
@@ -59,7 +83,7 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
   const start = incident.state === 'open' ? escalationStart(incident, context) : undefined
   if (start === undefined) return []
 
-  const steps = escalationSteps(incident, plan)
+  const steps = listSteps(incident, plan)
   const people = chainAt(start, plan, swaps)
   const alert = `${incident.id}.${incident.alerts}`
   const pages: Page[] = []
@@ -72,8 +96,7 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
   let reached = 0
   for (const [i, { afterMs, notify }] of steps.entries()) {
     if (start + afterMs > now) continue
-    // Channels already have the incident's card, so the first alert needs no other message there.
-    const hasCard = incident.alerts === 1 && afterMs === 0
+    const hasCard = afterMs === 0 && isKnownInChannels(incident)
     for (const means of notify) {
       if (means === 'person') pagePerson(i, 0)
       if (means === 'next') {

@@ -1,12 +1,13 @@
 /** Puts an outage into words: where it stands, what Quorum does next, and what a person can do. */
 import { shortJobId } from '../../../core/job-id.ts'
 import { fill } from '../../../core/language.ts'
-import { type Action, commandButton, type Field, type Message, type State } from '../../../core/message.ts'
+import { type Action, commandButton, type Field, type State } from '../../../core/message.ts'
 import { formatDuration, moment } from '../../../core/time.ts'
 import type { Reader } from '../../incidents/cards/incident-lines.ts'
+import type { PowerCutCard } from '../../incidents/power-cut.ts'
 import { describeBattery, describeUpsSource } from '../nut/texts.ts'
 import type { UpsRule } from '../power.ts'
-import { chargeWaitMs, type Outage, type Stage } from './outage.ts'
+import { chargeWaitMs, type Outage, type Silence, type Stage } from './outage.ts'
 import { upsTexts } from './texts.ts'
 
 export interface OutageContext {
@@ -15,6 +16,8 @@ export interface OutageContext {
   /** The id of the rule's newest job. */
   job: string | undefined
   isSilent: boolean
+  /** The rule runs in real time, while the cards of a lab show the simulated clock. */
+  toCardTime(ms: number): number
 }
 
 type Texts = (typeof upsTexts)['es']
@@ -62,12 +65,24 @@ const silentLooks: Partial<Record<Stage, Look>> = {
   'awaits-charge': { title: 'mainsSilent', state: 'warning', buttons: ['start'] },
 }
 
-export function buildOutageMessage(outage: Outage, context: OutageContext, reader: Reader): Message {
+/** A countdown that was lost has no time to show, even if the alert about the silence is not due yet. */
+export const isShownAsSilent = ({ stage, countdown }: Outage, silence: Silence | undefined): boolean =>
+  silence?.phase === 'alerted' || (stage === 'counting' && countdown?.state !== 'running')
+
+/** When the shutdown begins, while the countdown runs. */
+export const findDeadlineMs = ({ stage, countdown }: Outage): number | undefined =>
+  stage === 'counting' && countdown?.state === 'running' ? countdown.endsAtMs : undefined
+
+export const createAbortButton = (say: Texts): Action => ({ id: 'cancel', label: say.buttons.abort, style: 'danger' })
+
+export function buildOutageMessage(outage: Outage, context: OutageContext, reader: Reader): PowerCutCard {
   const say = upsTexts[reader.language]
   const silentLook = context.isSilent ? silentLooks[outage.stage] : undefined
   const { title, state, buttons } = silentLook ?? looks[outage.stage]
   const sentences = silentLook ? chooseSilentSentences(outage, say) : chooseSentences(outage, say)
   if (outage.shown.status.isForcedShutdown) sentences.unshift(describeUpsSource(outage.shown.status, reader.language))
+  // A push notification has the text and no buttons.
+  if (buttons.includes('abort')) sentences.push(say.howToAbort)
   const values = nameValues(outage, context, reader)
 
   return {
@@ -100,44 +115,44 @@ function chooseSilentSentences({ stage, status, owesStart }: Outage, say: Texts)
   return stage === 'watching' ? [say.silentOnBattery] : [say.countdownHolds, say.silentOnBattery]
 }
 
-function nameValues(outage: Outage, { cluster, rule }: OutageContext, reader: Reader): Record<string, string | number> {
+function nameValues(
+  outage: Outage,
+  { cluster, rule, toCardTime }: OutageContext,
+  reader: Reader,
+): Record<string, string | number> {
   const { countdown, abortedBy, stableSinceMs, tryCount } = outage
   const values: Record<string, string | number> = { cluster, tries: tryCount }
 
-  if (countdown?.state === 'running') values.time = moment(countdown.endsAtMs, reader, 'second')
+  if (countdown?.state === 'running') values.time = moment(toCardTime(countdown.endsAtMs), reader, 'second')
   if (abortedBy !== undefined) values.who = reader.nameOf(abortedBy)
   if (rule) {
     const startAtMs = (stableSinceMs ?? outage.readAtMs) + rule.stableForMs
     values.runtimeLeft = formatDuration(rule.runtimeLeftMs / 1000)
-    values.startTime = moment(startAtMs, reader, 'time')
-    values.latestTime = moment(startAtMs + chargeWaitMs, reader, 'time')
+    values.startTime = moment(toCardTime(startAtMs), reader, 'time')
+    values.latestTime = moment(toCardTime(startAtMs + chargeWaitMs), reader, 'time')
   }
   return values
 }
 
-function listFields(outage: Outage, { job }: OutageContext, reader: Reader): Field[] {
-  const { shown, beganAtMs, mainsBackAtMs, failureCount, page } = outage
-  const { fields: names, pages } = upsTexts[reader.language]
+function listFields(outage: Outage, { job, toCardTime }: OutageContext, reader: Reader): Field[] {
+  const { shown, beganAtMs, mainsBackAtMs, failureCount } = outage
+  const { fields: names } = upsTexts[reader.language]
 
   const fields: Field[] = [
     { name: names.battery, value: describeBattery(shown.status, reader.language) },
-    { name: names.failed, value: moment(beganAtMs, reader) },
+    { name: names.failed, value: moment(toCardTime(beganAtMs), reader) },
   ]
-  if (mainsBackAtMs !== undefined) fields.push({ name: names.returned, value: moment(mainsBackAtMs, reader) })
+  if (mainsBackAtMs !== undefined)
+    fields.push({ name: names.returned, value: moment(toCardTime(mainsBackAtMs), reader) })
   if (failureCount > 1) fields.push({ name: names.failures, value: String(failureCount) })
 
-  if (page && page.state !== 'due') {
-    const person = page.state === 'nobody' ? undefined : page.personName
-    fields.push({ name: names.oncall, value: fill(pages[page.state], { person }) })
-  }
-
-  fields.push({ name: names.read, value: moment(shown.atMs, reader, 'second'), weight: 'detail' })
+  fields.push({ name: names.read, value: moment(toCardTime(shown.atMs), reader, 'second'), weight: 'detail' })
   if (job !== undefined) fields.push({ name: names.job, value: shortJobId(job), weight: 'detail' })
   return fields
 }
 
 function createButton(button: keyof Texts['buttons'], { job }: OutageContext, say: Texts): Action {
   const label = say.buttons[button]
-  if (button === 'abort') return { id: 'cancel', label, style: 'danger' }
+  if (button === 'abort') return createAbortButton(say)
   return commandButton(button === 'job' ? `job show ${job}` : `cluster ${button}`, label)
 }

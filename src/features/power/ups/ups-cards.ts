@@ -1,16 +1,16 @@
-/** All messages that the state of a UPS asks for. Their keys follow from that state, so posting them again posts nothing. */
+/** The messages about a UPS beside the card of the incident. Their keys follow from that state, so posting them again posts nothing. */
 import type { Card } from '../../../core/cards/outbox.ts'
 import { fill } from '../../../core/language.ts'
-import type { Message, State } from '../../../core/message.ts'
+import type { Message, State, Target } from '../../../core/message.ts'
 import { moment } from '../../../core/time.ts'
 import type { Reader } from '../../incidents/cards/incident-lines.ts'
 import type { Post } from '../../incidents/cards/post-incident.ts'
 import { describeUpsFault } from '../nut/texts.ts'
 import type { NoticeKind, Outage, Silence, UpsState } from './outage.ts'
-import { buildOutageMessage, type OutageContext } from './outage-card.ts'
+import { createAbortButton, findDeadlineMs, type OutageContext } from './outage-card.ts'
 import { upsTexts } from './texts.ts'
 
-interface About extends Omit<OutageContext, 'isSilent'> {
+interface About extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
   hash(value: unknown): string
 }
 
@@ -18,24 +18,22 @@ type MessagesByName = Record<string, Message>
 
 /** When the outage on a card began, if the card is about one. */
 export function parseOutageCard(key: string): number | undefined {
-  const beganAtMs = /^ups-(\d+)-\w+$/.exec(key)?.[1]
+  const beganAtMs = /^ups-(\d+)-(?:countdown-)?\w+$/.exec(key)?.[1]
   return beganAtMs === undefined ? undefined : Number(beganAtMs)
 }
 
+export const nameUpsCard = (name: string, target: Target, { cluster, hash }: About): string =>
+  `ups-${name}-${hash([cluster, target])}`
+
 export function buildUpsCards({ outage, silence, version }: UpsState, { target, reader }: Post, about: About): Card[] {
-  const { cluster, hash } = about
+  const { cluster } = about
   const messages: MessagesByName = {}
 
-  if (outage) {
-    const context = { ...about, isSilent: isSilent(outage, silence) }
-    messages[outage.beganAtMs] = buildOutageMessage(outage, context, reader)
-    Object.assign(messages, buildNotices(outage, cluster, reader))
-  }
-  if (silence) Object.assign(messages, buildSilenceMessages(silence, cluster, reader))
+  if (outage) Object.assign(messages, buildNotices(outage, about, reader))
+  if (silence) Object.assign(messages, buildSilenceMessages(silence, about, reader))
 
-  const place = hash([cluster, target])
   return Object.entries(messages).map(([name, message]) => ({
-    key: `ups-${name}-${place}`,
+    key: nameUpsCard(name, target, about),
     target,
     cluster,
     message,
@@ -43,10 +41,6 @@ export function buildUpsCards({ outage, silence, version }: UpsState, { target, 
     order: version,
   }))
 }
-
-/** A countdown that was lost has no time to show, even if the alert about the silence is not due yet. */
-const isSilent = ({ stage, countdown }: Outage, silence: Silence | undefined): boolean =>
-  silence?.phase === 'alerted' || (stage === 'counting' && countdown?.state !== 'running')
 
 const noticeStates: Record<NoticeKind, State> = {
   countdown: 'warning',
@@ -57,29 +51,54 @@ const noticeStates: Record<NoticeKind, State> = {
   'start-failed': 'failed',
 }
 
-function buildNotices({ beganAtMs, notices }: Outage, cluster: string, reader: Reader): MessagesByName {
+function buildNotices(outage: Outage, about: About, reader: Reader): MessagesByName {
+  const { cluster, toCardTime } = about
+  const { beganAtMs, stage, readAtMs } = outage
+
+  // The next outage continues on the same card, so nothing else would announce it.
+  const notices = { ...outage.notices }
+  if (stage === 'interrupted') notices['mains-lost-again'] ??= { atMs: readAtMs }
+
   const messages: MessagesByName = {}
   for (const [kind, { atMs }] of Object.entries(notices) as [NoticeKind, { atMs: number }][]) {
-    const title = fill(upsTexts[reader.language].notices[kind], { cluster, time: moment(atMs, reader, 'time') })
-    messages[`${beganAtMs}-${kind}`] = { title, state: noticeStates[kind] }
+    const title = fill(upsTexts[reader.language].notices[kind], {
+      cluster,
+      time: moment(toCardTime(atMs), reader, 'time'),
+    })
+    const notice: Message = { title, state: noticeStates[kind] }
+    messages[`${beganAtMs}-${kind}`] = kind === 'countdown' ? addAbort(notice, outage, about, reader) : notice
   }
   return messages
 }
 
-function buildSilenceMessages(silence: Silence, cluster: string, reader: Reader): MessagesByName {
+/** The card of the incident may be far up in the channel by now. */
+function addAbort(notice: Message, outage: Outage, { toCardTime }: About, reader: Reader): Message {
+  const say = upsTexts[reader.language]
+  if (outage.abortedBy !== undefined) {
+    return { ...notice, text: fill(say.abortedBy, { who: reader.nameOf(outage.abortedBy) }) }
+  }
+
+  const deadlineMs = findDeadlineMs(outage)
+  if (deadlineMs === undefined) return notice
+
+  const text = fill(say.deadline, { time: moment(toCardTime(deadlineMs), reader, 'second') })
+  return { ...notice, text, actions: [createAbortButton(say)] }
+}
+
+function buildSilenceMessages(silence: Silence, { cluster, toCardTime }: About, reader: Reader): MessagesByName {
   const { firstAtMs, sinceMs, fault, phase, backAtMs } = silence
   const say = upsTexts[reader.language].silence
   const name = `silent-${firstAtMs}`
 
   if (phase === 'alerted') {
     const { says, hint } = describeUpsFault(fault, reader.language)
-    const text = [says, fill(say.text, { time: moment(sinceMs, reader, 'time') }), hint].join('\n')
+    const text = [says, fill(say.text, { time: moment(toCardTime(sinceMs), reader, 'time') }), hint].join('\n')
     return { [name]: { title: fill(say.title, { cluster }), state: 'warning', text } }
   }
   if (phase !== 'back' || backAtMs === undefined) return {}
 
-  const text = fill(say.backText, { time: moment(firstAtMs, reader, 'time') })
-  const notice = fill(say.backNotice, { cluster, time: moment(backAtMs, reader, 'time') })
+  const text = fill(say.backText, { time: moment(toCardTime(firstAtMs), reader, 'time') })
+  const notice = fill(say.backNotice, { cluster, time: moment(toCardTime(backAtMs), reader, 'time') })
   return {
     [name]: { title: fill(say.backTitle, { cluster }), state: 'ok', text },
     [`${name}-back`]: { title: notice, state: 'ok' },

@@ -2,20 +2,18 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import type { Post } from '../../incidents/cards/post-incident.ts'
 import type { Power } from '../power.ts'
-import { type Facts, hasEnded, type Outage, type PageResult, type RuleOrder, type UpsState } from './outage.ts'
+import { type Facts, hasEnded, type RuleOrder, type UpsState } from './outage.ts'
+import type { OutageContext } from './outage-card.ts'
 import type { RuleJobs } from './rule-jobs.ts'
 import { buildUpsCards } from './ups-cards.ts'
 import { advance } from './ups-state.ts'
-import type { UpsStore } from './ups-store.ts'
+import type { UpsRecord, UpsStore } from './ups-store.ts'
 
-interface Options {
-  cluster: string
+interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
   power: Pick<Power, 'readUps' | 'readShutdown' | 'findUpsRule'>
   store: Pick<UpsStore, 'read' | 'update'>
   jobs: Pick<RuleJobs, 'idOf' | 'read' | 'findRunningJob' | 'queue'>
   readClusterSeenAtMs(): Promise<number | undefined>
-  /** Stores a page for the person on call, and does not wait until it arrives. The same outage twice is one page. */
-  page(outage: Outage): Promise<PageResult>
   outbox: Outbox
   posts: readonly Post[]
   hash(value: unknown): string
@@ -29,6 +27,16 @@ function needsQueueing({ atMs, end }: RuleOrder, { job, nowMs }: Facts): boolean
   if (atMs === nowMs) return true
   if (end || nowMs - atMs < takeOverAfterMs) return false
   return job === undefined || job.state === 'queued'
+}
+
+function noteForIncident({ outage: before }: UpsRecord, next: UpsState): UpsRecord {
+  const record: UpsRecord = { ...next }
+  if (before && hasEnded(before)) record.endedOutage = before
+
+  const { outage } = next
+  const hasFailed = outage?.beganAtMs !== before?.beganAtMs || outage?.failureCount !== before?.failureCount
+  if (outage && hasFailed) record.failedAtMs = outage.readAtMs
+  return record
 }
 
 /**
@@ -52,7 +60,7 @@ export class UpsMonitor {
     const facts = await this.#readFacts(before)
     if (!facts) return
 
-    const stored = await this.#replace(before, advance(before, facts))
+    const stored = await this.#replace(before, noteForIncident(before, advance(before, facts)))
     if (stored) await this.#act(stored, facts)
   }
 
@@ -107,32 +115,13 @@ export class UpsMonitor {
       if (outage?.order && needsQueueing(outage.order, facts)) await this.#options.jobs.queue(outage, outage.order)
     } finally {
       await this.#show(state)
-      if (outage?.page?.state === 'due') await this.#show(await this.#page(outage))
     }
-  }
-
-  async #page(outage: Outage): Promise<UpsState> {
-    const { cluster, store } = this.#options
-    const page = await this.#options.page(outage)
-
-    return store.update(cluster, (current) => {
-      const isStillDue = current.outage?.beganAtMs === outage.beganAtMs && current.outage.page?.state === 'due'
-      return current.outage && isStillDue ? { ...current, outage: { ...current.outage, page } } : current
-    })
   }
 
   async #show(state: UpsState): Promise<void> {
-    const { cluster, power, jobs, outbox, posts, hash } = this.#options
-    const { outage } = state
-    const about = {
-      cluster,
-      hash,
-      rule: power.findUpsRule(cluster),
-      job: outage?.order && jobs.idOf(outage, outage.order),
-    }
-
+    const { outbox, posts } = this.#options
     for (const post of posts) {
-      for (const card of buildUpsCards(state, post, about)) await outbox.put(card)
+      for (const card of buildUpsCards(state, post, this.#options)) await outbox.put(card)
     }
   }
 }

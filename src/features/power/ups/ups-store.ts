@@ -1,24 +1,32 @@
 import type { Redis } from '../../../engine/store/redis.ts'
 import type { Seal } from '../../../engine/store/seal.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
-import type { UpsState } from './outage.ts'
+import type { Outage, UpsState } from './outage.ts'
 
-const emptyState: UpsState = { version: 0 }
+/** The state of the rule, and what only the incident needs. */
+export interface UpsRecord extends UpsState {
+  /** When the mains last failed in the present outage. */
+  failedAtMs?: number
+  /** The rule forgets an outage right after its end. It is kept here until its incident shows that end. */
+  endedOutage?: Outage
+}
+
+const emptyState: UpsRecord = { version: 0 }
 
 /** The state of each cluster's UPS, which all workers and the button Abort share. */
 export class UpsStore {
-  readonly #states: SealedHash<UpsState>
+  readonly #states: SealedHash<UpsRecord>
 
   constructor(redis: Redis, prefix: string, seal: Seal) {
     this.#states = new SealedHash({ redis, seal, key: `${prefix}:ups`, kind: 'ups', purpose: 'ups' })
   }
 
-  async read(cluster: string): Promise<UpsState> {
+  async read(cluster: string): Promise<UpsRecord> {
     return (await this.#states.get(cluster)) ?? emptyState
   }
 
   /** Stores and returns the result of `change`, which is called again if another process was faster. */
-  async update(cluster: string, change: (current: UpsState) => UpsState): Promise<UpsState> {
+  async update(cluster: string, change: (current: UpsRecord) => UpsRecord): Promise<UpsRecord> {
     const updated = await this.#states.update(cluster, (stored) => {
       const current = stored ?? emptyState
       const next = change(current)

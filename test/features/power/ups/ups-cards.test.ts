@@ -4,12 +4,19 @@ import type { Card } from '../../../../src/core/cards/outbox.ts'
 import { type Language, languages } from '../../../../src/core/language.ts'
 import { plainMoments } from '../../../../src/core/time.ts'
 import type { UpsState } from '../../../../src/features/power/ups/outage.ts'
+import { buildOutageMessage, isShownAsSilent } from '../../../../src/features/power/ups/outage-card.ts'
 import { buildUpsCards } from '../../../../src/features/power/ups/ups-cards.ts'
 import { PowerFailure, rule, shutDown, shuttingDown } from './power-failure.ts'
 
 function buildCards(state: UpsState, language: Language = 'en'): Card[] {
   const reader = { words: words[language], language, tz: 'UTC', nameOf: () => 'Ana' }
-  return buildUpsCards(state, { target: 'web:ops', reader }, { cluster: 'main', rule, job: 'j-1', hash: () => 'x' })
+  const about = { cluster: 'main', rule, job: 'j-1', hash: () => 'x', toCardTime: (ms: number) => ms }
+  const notices = buildUpsCards(state, { target: 'web:ops', reader }, about)
+  const { outage, silence } = state
+  if (!outage) return notices
+
+  const message = buildOutageMessage(outage, { ...about, isSilent: isShownAsSilent(outage, silence) }, reader)
+  return [{ key: `incident-${outage.beganAtMs}`, target: 'web:ops', order: 0, message }, ...notices]
 }
 
 /** The title of each message in the channel, as it ends up. */
@@ -60,6 +67,15 @@ describe('the messages about a UPS', () => {
 
     expect(listButtons(failure.reads('stale', 20))).toEqual(['run.cluster.shutdown', 'cancel'])
     expect(buildCards(failure.state)[0]?.message.text).toMatch(/^The countdown is on hold/)
+  })
+
+  it('offer Abort on the message about the countdown only while that runs', () => {
+    const failure = new PowerFailure().reads('critical', 10)
+    expect(buildCards(failure.state)[1]?.message.actions).toMatchObject([{ id: 'cancel' }])
+
+    for (const { state } of [failure.reads('mains'), shuttingDown()]) {
+      expect(buildCards(state)[1]?.message.actions).toBeUndefined()
+    }
   })
 
   it.each(languages)('have no empty place in %s', (language) => {

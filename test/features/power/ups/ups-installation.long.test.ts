@@ -58,17 +58,20 @@ describe('a power failure', () => {
     })
 
     ups.change({ mains: 'off', runtimeSeconds: 550 })
-    const countdown = await chat.card(offersAbort, 'the countdown', 'sala')
-    const page = await chat.card(titled(/^UPS is paging you/), 'the page', 'ana')
-    expect(page.message.text).toContain('Quorum is about to shut it down')
+    const countdown = await chat.card(
+      (message) => offersAbort(message) && message.incident === undefined,
+      'the countdown',
+      'sala',
+    )
+    const page = await chat.card(offersAbort, 'the page', 'ana')
+    expect(page.message.text).toMatch(/all guests and nodes: .*\d\d:\d\d:\d\d/)
 
     await chat.click('viewer', countdown.id, 'cancel')
     await chat.card(({ error }) => error?.code === 'not-allowed', 'the refusal', 'sala')
 
     await chat.click('operator', countdown.id, 'cancel')
     const aborted = await chat.card(({ text = '' }) => text.startsWith('operator aborted'), 'the other card', 'ops')
-    expect(aborted.message.actions?.map(({ line }) => line)).toEqual(['cluster shutdown'])
-    expect(aborted.message.fields).toContainEqual({ name: 'On call', value: 'A page to Ana was sent.' })
+    expect(aborted.message.actions?.map(({ id }) => id)).toEqual(['run.cluster.shutdown', 'ack', 'note', 'resolve'])
 
     ups.change({ mains: 'on' })
     await chat.card(titled(/^Power returned for main/), 'the line about the mains', 'ops')
@@ -78,6 +81,32 @@ describe('a power failure', () => {
     const audit = await chat.card(({ table }) => table !== undefined, 'the audit trail', 'audit-list')
     expect(audit.message.table?.rows.map((row) => row.slice(2, 4))).toContainEqual(['web:operator', 'rejected'])
     expect(audit.message.table?.rows.flat()).not.toContain('ordered')
+  })
+
+  it.each(['button', 'command'])('is acknowledged under its page, and then aborted there by %s', async (way) => {
+    const ups = await startSimulatedUps()
+    const chat = await startQuorum(ups.address.port, '5m', {
+      channels: [{ post: ['web:ops'] }],
+      people: [{ name: 'Ana', ids: ['web:operator'] }],
+      oncall: { rotation: { everyone: ['Ana'], handoff: 'mon 09:00' } },
+    })
+    for (const node of installation.sim.cluster.nodes) node.power = 'off'
+
+    ups.change({ mains: 'off', runtimeSeconds: 550 })
+    const page = await chat.card(offersAbort, 'the page', 'operator')
+    await chat.say('operator', 'ack', 'operator', page.id)
+    await chat.card(
+      (shown) => shown.incidentState === 'acknowledged' && offersAbort(shown),
+      'the acknowledgement',
+      'ops',
+    )
+
+    if (way === 'button') await chat.click('operator', page.id, 'cancel')
+    else await chat.say('operator', 'cluster abort', 'operator', page.id)
+    await chat.card(titled(/^Ana aborted the shutdown of main/), 'the answer', 'operator')
+
+    const listMessages = async () => [...(await chat.messages('ops')), ...(await chat.messages('operator'))]
+    await until(async () => !(await listMessages()).some(({ message }) => offersAbort(message)), 'the end of Abort')
   })
 
   it('shuts the cluster down and starts it although no channel is configured, in the name of the UPS', async () => {
@@ -110,7 +139,7 @@ describe('a power failure', () => {
     await nut.killDriver()
     await chat.card(titled(/^The UPS of main gives no status/), 'the alert', 'ops')
     const held = await chat.card(titled(/no longer answers/), 'the countdown on hold', 'ops')
-    expect(held.message.fields).toContainEqual({ name: 'On call', value: 'Nobody is on call, so nobody was paged.' })
+    expect(held.message.incidentState).toBe('open')
     expect(await findJob()).toBeUndefined()
 
     await nut.startDriver()

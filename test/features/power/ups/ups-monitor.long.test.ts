@@ -4,7 +4,7 @@ import { localMembership } from '../../../../src/app/membership.ts'
 import { openJobService, openRuntime } from '../../../../src/app/runtime.ts'
 import { loadConfig, readEnvironment } from '../../../../src/config.ts'
 import type { PagerEvent } from '../../../../src/features/incidents/oncall/pagerduty.ts'
-import { syncPager } from '../../../../src/features/power/ups/alert-oncall.ts'
+import { resolveFormerPagerAlert } from '../../../../src/features/power/ups/former-pager-alert.ts'
 import type { Facts } from '../../../../src/features/power/ups/outage.ts'
 import { RuleJobs } from '../../../../src/features/power/ups/rule-jobs.ts'
 import { UpsMonitor } from '../../../../src/features/power/ups/ups-monitor.ts'
@@ -79,7 +79,7 @@ async function openMonitors(prefix: string) {
         findPlace: () => ({ target: 'web:ops', language: 'en', tz: 'UTC' }),
       }),
       posts: openIncidents(runtime, false).posts('main'),
-      page: mortal(async () => ({ state: 'nobody' }) as const),
+      toCardTime: (ms) => ms,
       readClusterSeenAtMs: async () => undefined,
       now: () => world.nowMs,
     })
@@ -104,8 +104,8 @@ async function openMonitors(prefix: string) {
 }
 
 describe('the UPS monitor', () => {
-  /** The cards are those of the outage, of the countdown's beginning and of the job. */
-  const once = { queued: 1, audited: 1, cards: 3 }
+  /** The cards are those of the countdown's beginning and of the job. */
+  const once = { queued: 1, audited: 1, cards: 2 }
 
   it('orders one shutdown if three workers poll at once', async () => {
     const { poll, count } = await openMonitors('three')
@@ -113,7 +113,7 @@ describe('the UPS monitor', () => {
     expect(await count()).toEqual(once)
   })
 
-  it.each(Array.from({ length: 15 }, (_, index) => index))(
+  it.each(Array.from({ length: 12 }, (_, index) => index))(
     'orders one shutdown if it is killed after %i writes',
     async (writes) => {
       const { world, poll, count } = await openMonitors(`killed-${writes}`)
@@ -123,22 +123,24 @@ describe('the UPS monitor', () => {
     },
   )
 
-  it('triggers the pager when it can be reached again, and resolves the alert after the outage', async () => {
+  it('resolves the pager alert of an earlier release after its outage, once the pager can be reached', async () => {
     const { world, store, poll } = await openMonitors('pager')
     const events: PagerEvent[] = []
     const parts = { cluster: 'main', store, send: async (event: PagerEvent) => void events.push(event), onRefused() {} }
 
     await poll(2)
-    await expect(syncPager({ ...parts, send: () => Promise.reject(new Error('not reached')) })).rejects.toThrow()
-    await syncPager(parts)
-    await syncPager(parts)
+    const outageBeganAtMs = (await store.read('main')).outage!.beganAtMs
+    await store.update('main', (state) => ({ ...state, pagerAlert: { outageBeganAtMs, isAccepted: true } }))
+    await resolveFormerPagerAlert(parts)
+    expect(events).toEqual([])
 
     world.reading = readings.mains
     await poll(3)
-    await syncPager(parts)
-    await syncPager(parts)
+    const unreachable = { ...parts, send: () => Promise.reject(new Error('not reached')) }
+    await expect(resolveFormerPagerAlert(unreachable)).rejects.toThrow()
+    await resolveFormerPagerAlert(parts)
+    await resolveFormerPagerAlert(parts)
 
-    expect(events.map(({ action }) => action)).toEqual(['trigger', 'resolve'])
-    expect(events[1]?.dedupKey).toBe(events[0]?.dedupKey)
+    expect(events).toMatchObject([{ action: 'resolve', dedupKey: `quorum-ups-main-${outageBeganAtMs}` }])
   })
 })
