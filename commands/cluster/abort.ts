@@ -28,15 +28,15 @@ export default defineCommand({
   },
   examples: [{ say: 'cluster abort', refuses: 'no-countdown' }],
   async plan({ cluster, channel, asker, say, services }) {
-    const { countdowns } = services
-    const beganAtMs = await countdowns.findOutage(cluster)
+    const { upsCountdowns } = services
+    const beganAtMs = await upsCountdowns.findOutage(cluster)
     if (beganAtMs === undefined) throw new Refused('no-countdown')
 
     return act({
       title: say('title', { cluster }),
       shows: [],
       explain: { shell: [], clicks: [say('click')] },
-      act: () => countdowns.abort({ cluster, beganAtMs, who: asker.identity, target: channel }, asker.language),
+      act: () => upsCountdowns.abort({ cluster, beganAtMs, who: asker.identity, target: channel }, asker.language),
     })
   },
 })

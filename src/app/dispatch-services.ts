@@ -90,7 +90,7 @@ export function dispatchServices(parts: {
     drafts: new RedisDrafts(queueRedis, prefix, seal),
     drains: new RedisDrains(queueRedis, prefix, seal),
     power,
-    countdowns: openCountdowns({
+    upsCountdowns: openCountdowns({
       store: new UpsStore(queueRedis, prefix, seal),
       audit: runtime.audit.log.append,
       access: runtime.access,

@@ -81,7 +81,7 @@ declare module '../core/services.ts' {
     drafts: Drafts
     drains: Drains
     power: Power
-    countdowns: Countdowns
+    upsCountdowns: Countdowns
     installs: Installs
     blueprints: Blueprints
     drills: Drills

@@ -2,6 +2,7 @@ import type { Enqueue } from '../../core/orders/order.ts'
 import { repeat } from '../../core/repeat.ts'
 import { createReader } from '../../features/incidents/cards/incident-lines.ts'
 import { pagerClient } from '../../features/incidents/oncall/pagerduty.ts'
+import { UpsObserver } from '../../features/power/nut/observer.ts'
 import { resolveFormerPagerAlert } from '../../features/power/ups/former-pager-alert.ts'
 import { OutageReporter } from '../../features/power/ups/outage-reporter.ts'
 import { RuleJobs } from '../../features/power/ups/rule-jobs.ts'
@@ -77,6 +78,7 @@ function openMonitor(
     posts,
     hash,
     power: openPower(runtime),
+    observer: new UpsObserver(),
     jobs: new RuleJobs({
       cluster,
       findPlace,

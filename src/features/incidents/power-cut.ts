@@ -61,9 +61,11 @@ export const findButtonCluster = (incident: Incident): string | undefined =>
 const en = {
   'ups.on-battery': 'Power failed for {cluster}',
   'ups.still-on-battery': '{cluster} still runs on battery',
-  'ups.countdown': 'The countdown to the shutdown of {cluster} began',
+  'ups.countdown': 'The UPS rule calls for the shutdown of {cluster}',
   'ups.silent': 'The UPS of {cluster} stopped answering on battery',
   'ups.back': '{cluster} has mains power again',
+  'ups.ordered': 'NUT ordered a shutdown of {cluster}',
+  'ups.order-ended': "NUT's order to shut down {cluster} no longer applies",
 }
 
 export const powerEventTexts: Bilingual<typeof en> = {
@@ -71,8 +73,10 @@ export const powerEventTexts: Bilingual<typeof en> = {
   es: {
     'ups.on-battery': 'Falló la energía en {cluster}',
     'ups.still-on-battery': '{cluster} sigue con batería',
-    'ups.countdown': 'Comenzó la cuenta regresiva para apagar {cluster}',
+    'ups.countdown': 'La regla del UPS pide apagar {cluster}',
     'ups.silent': 'El UPS de {cluster} dejó de responder mientras usaba la batería',
     'ups.back': '{cluster} vuelve a tener energía de la red',
+    'ups.ordered': 'NUT ordenó apagar {cluster}',
+    'ups.order-ended': 'La orden de NUT de apagar {cluster} ya no se aplica',
   },
 }

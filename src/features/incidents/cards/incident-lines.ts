@@ -147,6 +147,9 @@ function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, 
   const { kind, planned, cause, values, to, guest } = event
   const { more } = incidents
   if (cause === 'unfamiliar') return kind === 'guest.stuck' ? more.unfamiliarGuest : more.unfamiliarService
+  if (cause === 'ordered-on-mains' && kind !== 'ups.countdown') {
+    return incidents.lines[kind === 'ups.back' ? 'ups.order-ended' : 'ups.ordered']
+  }
   if (kind === 'master.dead' && event.node === undefined) return more.noManager
   if (kind === 'master.back' && cause === 'no-guests') return more.managerUnneeded
   if (kind === 'node.lost' && planned) return more.plannedLost

@@ -24,7 +24,7 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
     const place = { cluster, channel: target }
     requireRole(role, { command: 'cluster abort', needs: 'operator', identity, place, language }, services)
 
-    const answer = await services.countdowns.abort({ cluster, beganAtMs, who: identity, target, card }, language)
+    const answer = await services.upsCountdowns.abort({ cluster, beganAtMs, who: identity, target, card }, language)
 
     const message = { ...answer, thread: card }
     const key = `r-${services.hash(event)}`

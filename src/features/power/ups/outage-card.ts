@@ -5,10 +5,12 @@ import { type Action, commandButton, type Field, type State } from '../../../cor
 import { formatDuration, moment } from '../../../core/time.ts'
 import type { Reader } from '../../incidents/cards/incident-lines.ts'
 import type { PowerCutCard } from '../../incidents/power-cut.ts'
+import { hasWarning } from '../nut/status.ts'
 import { describeBattery, describeUpsSource } from '../nut/texts.ts'
 import type { UpsRule } from '../power.ts'
-import { chargeWaitMs, type Outage, type Silence, type Stage } from './outage.ts'
-import { upsTexts } from './texts.ts'
+import { chooseOutageTexts } from './order-texts.ts'
+import { chargeWaitMs, type ForcedFlag, type Outage, type Stage } from './outage.ts'
+import type { upsTexts } from './texts.ts'
 
 export interface OutageContext {
   cluster: string
@@ -16,6 +18,7 @@ export interface OutageContext {
   /** The id of the rule's newest job. */
   job: string | undefined
   isSilent: boolean
+  forcedFlag: ForcedFlag | undefined
   /** The rule runs in real time, while the cards of a lab show the simulated clock. */
   toCardTime(ms: number): number
 }
@@ -56,18 +59,12 @@ const looks: Record<Stage, Look> = {
 const silentLooks: Partial<Record<Stage, Look>> = {
   'no-rule': { title: 'silent', state: 'failed', buttons: ['shutdown'] },
   watching: { title: 'silent', state: 'failed', buttons: ['shutdown'] },
-  counting: { title: 'silent', state: 'failed', buttons: ['shutdown', 'abort'] },
   aborted: { title: 'silent', state: 'failed', buttons: ['shutdown'] },
-  'shutdown-retry': { title: 'silent', state: 'failed', buttons: ['shutdown', 'abort'] },
   down: { title: 'down', state: 'warning', buttons: ['start'] },
   'mains-back': { title: 'mainsSilent', state: 'warning', buttons: [] },
   'awaits-stable': { title: 'mainsSilent', state: 'warning', buttons: ['start'] },
   'awaits-charge': { title: 'mainsSilent', state: 'warning', buttons: ['start'] },
 }
-
-/** A countdown that was lost has no time to show, even if the alert about the silence is not due yet. */
-export const isShownAsSilent = ({ stage, countdown }: Outage, silence: Silence | undefined): boolean =>
-  silence?.phase === 'alerted' || (stage === 'counting' && countdown?.state !== 'running')
 
 /** When the shutdown begins, while the countdown runs. */
 export const findDeadlineMs = ({ stage, countdown }: Outage): number | undefined =>
@@ -76,11 +73,13 @@ export const findDeadlineMs = ({ stage, countdown }: Outage): number | undefined
 export const createAbortButton = (say: Texts): Action => ({ id: 'cancel', label: say.buttons.abort, style: 'danger' })
 
 export function buildOutageMessage(outage: Outage, context: OutageContext, reader: Reader): PowerCutCard {
-  const say = upsTexts[reader.language]
+  const say = chooseOutageTexts(outage, reader.language)
   const silentLook = context.isSilent ? silentLooks[outage.stage] : undefined
   const { title, state, buttons } = silentLook ?? looks[outage.stage]
-  const sentences = silentLook ? chooseSilentSentences(outage, say) : chooseSentences(outage, say)
-  if (outage.shown.status.isForcedShutdown) sentences.unshift(describeUpsSource(outage.shown.status, reader.language))
+  const sentences = silentLook ? chooseSilentSentences(outage, say) : chooseSentences(outage, context, say)
+
+  const { status } = outage.shown
+  if (status.isForcedShutdown && !outage.isOrderedOnMains) sentences.unshift(describeUpsSource(status, reader.language))
   // A push notification has the text and no buttons.
   if (buttons.includes('abort')) sentences.push(say.howToAbort)
   const values = nameValues(outage, context, reader)
@@ -94,25 +93,34 @@ export function buildOutageMessage(outage: Outage, context: OutageContext, reade
   }
 }
 
-function chooseSentences({ stage, shown, countdown, order, owesStart, abortedBy }: Outage, say: Texts): string[] {
+function chooseSentences(outage: Outage, context: OutageContext, say: Texts): string[] {
+  const { stage, shown, countdown, order, owesStart, abortedBy, isOrderedOnMains } = outage
   const isPaused = countdown?.state === 'paused' && countdown.leftMs > 0 && abortedBy === undefined
   const sentences = [say.stages[stage]]
 
   if (stage === 'watching' && shown.status.runtimeSeconds === undefined) return [say.watchingLowOnly]
-  if (stage === 'awaits-charge' && shown.status.isBatteryLow) return [say.awaitsNotLow]
+  if (stage === 'awaits-charge') return [explainWaitForUps(outage, context, say)]
+  if (stage === 'over' && isOrderedOnMains && abortedBy !== undefined) return [say.stages.aborted]
   if (stage === 'mains-back' && isPaused && !order) return [say.countdownStopped, say.countdownContinues]
 
+  if (stage === 'counting' && context.isSilent && !isOrderedOnMains) sentences.unshift(say.silentInCountdown)
   if (stage === 'watching' && isPaused) sentences.push(say.countdownContinues)
   if (stage === 'down' && owesStart) sentences.push(say.willStart)
   return sentences
 }
 
-function chooseSilentSentences({ stage, status, owesStart }: Outage, say: Texts): string[] {
+function explainWaitForUps({ status }: Outage, { forcedFlag }: OutageContext, say: Texts): string {
+  if (hasWarning(status, 'output-off')) return say.awaitsOutput
+  if (status.isBatteryLow) return say.awaitsNotLow
+  return forcedFlag === 'settled' ? say.awaitsNoFlag : say.stages['awaits-charge']
+}
+
+function chooseSilentSentences({ stage, status, owesStart, isStatusOutdated }: Outage, say: Texts): string[] {
   if (stage === 'down') return owesStart ? [say.stages.down, say.silentAfterShutdown] : [say.stages.down]
   if (status.source !== 'battery') return owesStart ? [say.silentAfterShutdown] : [say.silentOnMains]
   if (stage === 'no-rule' || stage === 'aborted') return [say.stages[stage]]
 
-  return stage === 'watching' ? [say.silentOnBattery] : [say.countdownHolds, say.silentOnBattery]
+  return [isStatusOutdated ? say.readingTooOld : say.silentOnBattery]
 }
 
 function nameValues(
@@ -136,7 +144,7 @@ function nameValues(
 
 function listFields(outage: Outage, { job, toCardTime }: OutageContext, reader: Reader): Field[] {
   const { shown, beganAtMs, mainsBackAtMs, failureCount } = outage
-  const { fields: names } = upsTexts[reader.language]
+  const { fields: names } = chooseOutageTexts(outage, reader.language)
 
   const fields: Field[] = [
     { name: names.battery, value: describeBattery(shown.status, reader.language) },

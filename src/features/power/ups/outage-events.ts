@@ -57,6 +57,9 @@ function findAlarm({ outage, failedAtMs, isSilent }: OutageFacts, reported: read
   if (hasEnded(outage)) return undefined
   if (shutdownStages.includes(stage) || (stage === 'down' && owesStart)) return 'ups.countdown'
 
+  // The silence begins the countdown with the next poll, and one page is enough.
+  if (isSilent && stage === 'watching' && !outage.isStatusOutdated) return undefined
+
   // The server of NUT often goes down with the cluster.
   const isSilenceExpected = stage === 'down' || stage === 'person-shuts-down'
   if (isSilent && !isSilenceExpected) return 'ups.silent'

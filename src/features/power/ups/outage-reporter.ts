@@ -17,7 +17,7 @@ import { type Severities, severityOf } from '../../incidents/severity.ts'
 import { isUnfinished } from '../planned-outage.ts'
 import type { Power } from '../power.ts'
 import type { Outage, Stage } from './outage.ts'
-import { buildOutageMessage, findDeadlineMs, isShownAsSilent, type OutageContext } from './outage-card.ts'
+import { buildOutageMessage, findDeadlineMs, type OutageContext } from './outage-card.ts'
 import { listMissingEvents, type OutageFacts } from './outage-events.ts'
 import { nameRuleJob } from './rule-jobs.ts'
 import { upsTexts } from './texts.ts'
@@ -115,6 +115,7 @@ export class OutageReporter {
         values: { outage: outage.beganAtMs },
       }),
     )
+    if (outage.isOrderedOnMains) for (const event of events) event.cause = 'ordered-on-mains'
 
     // With `info` the cut would be a mere notice, which has no Abort.
     const severities = { ...this.#options.severities }
@@ -125,7 +126,7 @@ export class OutageReporter {
     return incident
   }
 
-  #describe(outage: Outage, { silence }: UpsRecord, incident: Incident): PowerCut {
+  #describe(outage: Outage, { silence, forcedFlag }: UpsRecord, incident: Incident): PowerCut {
     const { cluster, power, toCardTime, readerIn, hash } = this.#options
     const isStartedByPerson = unstartedStages.includes(outage.stage) && !hasProblem(incident, 'power')
     const shown: Outage = isStartedByPerson ? { ...outage, stage: 'over' } : outage
@@ -134,7 +135,8 @@ export class OutageReporter {
       toCardTime,
       rule: power.findUpsRule(cluster),
       job: outage.order && nameRuleJob({ cluster, hash }, outage, outage.order),
-      isSilent: isShownAsSilent(outage, silence),
+      isSilent: silence?.phase === 'alerted',
+      forcedFlag,
     }
 
     const deadlineMs = findDeadlineMs(outage)

@@ -7,8 +7,8 @@ import { type Identity, upsRule } from '../../../core/roles.ts'
 import type { Locks } from '../../../engine/jobs/locks.ts'
 import { jobCard, type Runs } from '../../../engine/jobs/runs.ts'
 import { describeBattery } from '../nut/texts.ts'
+import { chooseOutageTexts } from './order-texts.ts'
 import type { Facts, Outage, RuleOrder } from './outage.ts'
-import { upsTexts } from './texts.ts'
 
 interface Options {
   cluster: string
@@ -68,7 +68,7 @@ export class RuleJobs {
     const job = this.#createJob(outage, order)
 
     if (!(await runs.record(job.id))) {
-      await this.#auditOnce(job, order)
+      await this.#auditOnce(job, outage, order)
       const message = { title: job.title, state: 'queued', fields: job.shows } as const
       await outbox.put(jobCard({ ...job, createdAt: order.atMs }, CardStage.queued, message))
     }
@@ -77,14 +77,14 @@ export class RuleJobs {
     await enqueue(job)
   }
 
-  async #auditOnce(job: OrderedJob, { kind }: RuleOrder): Promise<void> {
+  async #auditOnce(job: OrderedJob, outage: Outage, { kind }: RuleOrder): Promise<void> {
     const { audit, trail, hash } = this.#options
     const { id, requester: who, target, cluster, card, path, line, language, shows } = job
 
     const { records } = await trail.since(job.askedAt, searchedAuditEntries)
     if (records.some((record) => record.kind === 'ordered' && record.job === id)) return
 
-    const title = fill(upsTexts[language].jobs[kind].plan, { cluster })
+    const title = fill(chooseOutageTexts(outage, language).jobs[kind].plan, { cluster })
     const plan = { title, hash: hash(job.payload), fields: shows }
     await audit({ kind: 'ordered', who, target, cluster, card, path, line, plan, job: id })
   }
@@ -92,7 +92,7 @@ export class RuleJobs {
   #createJob(outage: Outage, order: RuleOrder): OrderedJob {
     const { cluster } = this.#options
     const place = this.#options.findPlace()
-    const say = upsTexts[place.language].jobs
+    const say = chooseOutageTexts(outage, place.language).jobs
     const id = this.idOf(outage, order)
     const reason = fill(say[order.kind].reason, { battery: describeBattery(outage.status, place.language) })
 

@@ -47,13 +47,17 @@ const en = {
   deadline: 'The shutdown begins: {time}.',
   abortedBy: 'Aborted by {who}.',
   watchingLowOnly: 'Quorum shuts the cluster down when the UPS reports a low battery.',
-  awaitsNotLow: 'Quorum starts the cluster when the UPS no longer reports a low battery or a forced shutdown.',
+  awaitsNotLow: 'Quorum starts the cluster when the UPS no longer reports a low battery.',
   countdownStopped: 'The countdown has stopped, and Quorum has ordered no shutdown.',
   countdownContinues: 'If the battery runs short again in this outage, the countdown continues where it stopped.',
   willStart: 'Quorum starts the cluster when the power is stable again.',
-  silentOnBattery:
-    'Quorum never shuts down without a fresh reading. If the power is still out, shut the cluster down yourself.',
-  countdownHolds: 'The countdown is on hold.',
+  awaitsOutput: 'Quorum starts the cluster when the output of the UPS is on.',
+  awaitsNoFlag:
+    "NUT's forced shutdown is still set, so the UPS may yet cut its output. Quorum starts the cluster when upsd has been restarted, and at {latestTime} at the latest.",
+  silentOnBattery: 'If it stays silent, Quorum shuts the cluster down.',
+  silentInCountdown: 'The UPS no longer answers, so Quorum assumes the worst.',
+  readingTooOld:
+    'The last reading is too old to shut down on. If the power is still out, shut the cluster down yourself.',
   silentOnMains: 'Quorum cannot tell whether the power has stayed.',
   silentAfterShutdown: 'Quorum starts the cluster only when the UPS answers again and says that the power is stable.',
   fields: {
@@ -71,13 +75,6 @@ const en = {
     'mains-stable': 'Power is stable again for {cluster}',
     'shutdown-failed': '{cluster} could not be shut down and is still on battery',
     'start-failed': '{cluster} has not fully started after the power failure',
-  },
-  silence: {
-    title: 'The UPS of {cluster} gives no status',
-    text: 'Since {time}, Quorum cannot tell whether the cluster has power. It shuts nothing down because of that.',
-    backTitle: 'The UPS of {cluster} answers again',
-    backText: 'It had given no status for a while, from {time} on.',
-    backNotice: 'The UPS of {cluster} answered again at {time}',
   },
   buttons: { abort: 'Abort', shutdown: 'Shut down the cluster', start: 'Start the cluster', job: 'Show the job' },
   abort: {
@@ -151,12 +148,17 @@ export const upsTexts: Bilingual<typeof en> = {
     deadline: 'El apagado empieza: {time}.',
     abortedBy: 'Abortada por {who}.',
     watchingLowOnly: 'Quorum apaga el clúster cuando el UPS avise que la batería está baja.',
-    awaitsNotLow: 'Quorum inicia el clúster cuando el UPS deje de avisar de batería baja o de un apagado forzado.',
+    awaitsNotLow: 'Quorum inicia el clúster cuando el UPS deje de avisar de batería baja.',
     countdownStopped: 'La cuenta regresiva se detuvo y Quorum no ordenó ningún apagado.',
     countdownContinues: 'Si la batería vuelve a escasear en este corte, la cuenta regresiva sigue donde se detuvo.',
     willStart: 'Quorum inicia el clúster cuando la energía vuelva a ser estable.',
-    silentOnBattery: 'Quorum nunca apaga sin una lectura reciente. Si sigue sin haber energía, apaga tú el clúster.',
-    countdownHolds: 'La cuenta regresiva está en pausa.',
+    awaitsOutput: 'Quorum inicia el clúster cuando la salida del UPS esté encendida.',
+    awaitsNoFlag:
+      'El apagado forzado de NUT sigue activo, así que el UPS aún puede cortar su salida. Quorum inicia el clúster cuando se reinicie upsd, y a más tardar a las {latestTime}.',
+    silentOnBattery: 'Si sigue sin responder, Quorum apaga el clúster.',
+    silentInCountdown: 'El UPS ya no responde, así que Quorum supone lo peor.',
+    readingTooOld:
+      'La última lectura es demasiado antigua para apagar. Si sigue sin haber energía, apaga tú el clúster.',
     silentOnMains: 'Quorum no sabe si la energía se mantuvo.',
     silentAfterShutdown:
       'Quorum inicia el clúster solo cuando el UPS vuelva a responder y diga que la energía es estable.',
@@ -175,13 +177,6 @@ export const upsTexts: Bilingual<typeof en> = {
       'mains-stable': 'La energía vuelve a ser estable en {cluster}',
       'shutdown-failed': 'No se pudo apagar {cluster}, que sigue con batería',
       'start-failed': '{cluster} no inició por completo tras el corte de energía',
-    },
-    silence: {
-      title: 'El UPS de {cluster} no informa su estado',
-      text: 'Desde las {time}, Quorum no sabe si el clúster tiene energía. No apaga nada por eso.',
-      backTitle: 'El UPS de {cluster} responde otra vez',
-      backText: 'No informó su estado durante un tiempo, a partir de las {time}.',
-      backNotice: 'El UPS de {cluster} volvió a responder a las {time}',
     },
     buttons: { abort: 'Abortar', shutdown: 'Apagar el clúster', start: 'Encender el clúster', job: 'Ver el trabajo' },
     abort: {

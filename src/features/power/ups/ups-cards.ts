@@ -5,8 +5,9 @@ import type { Message, State, Target } from '../../../core/message.ts'
 import { moment } from '../../../core/time.ts'
 import type { Reader } from '../../incidents/cards/incident-lines.ts'
 import type { Post } from '../../incidents/cards/post-incident.ts'
-import { describeUpsFault } from '../nut/texts.ts'
-import type { NoticeKind, Outage, Silence, UpsState } from './outage.ts'
+import { buildAlertMessages } from '../nut/alert-messages.ts'
+import { chooseOutageTexts } from './order-texts.ts'
+import type { NoticeKind, Outage, UpsState } from './outage.ts'
 import { createAbortButton, findDeadlineMs, type OutageContext } from './outage-card.ts'
 import { upsTexts } from './texts.ts'
 
@@ -25,12 +26,13 @@ export function parseOutageCard(key: string): number | undefined {
 export const nameUpsCard = (name: string, target: Target, { cluster, hash }: About): string =>
   `ups-${name}-${hash([cluster, target])}`
 
-export function buildUpsCards({ outage, silence, version }: UpsState, { target, reader }: Post, about: About): Card[] {
+export function buildUpsCards(state: UpsState, { target, reader }: Post, about: About): Card[] {
+  const { outage, version } = state
   const { cluster } = about
   const messages: MessagesByName = {}
 
   if (outage) Object.assign(messages, buildNotices(outage, about, reader))
-  if (silence) Object.assign(messages, buildSilenceMessages(silence, about, reader))
+  Object.assign(messages, buildAlertMessages(state, cluster, reader))
 
   return Object.entries(messages).map(([name, message]) => ({
     key: nameUpsCard(name, target, about),
@@ -54,6 +56,7 @@ const noticeStates: Record<NoticeKind, State> = {
 function buildNotices(outage: Outage, about: About, reader: Reader): MessagesByName {
   const { cluster, toCardTime } = about
   const { beganAtMs, stage, readAtMs } = outage
+  const say = chooseOutageTexts(outage, reader.language)
 
   // The next outage continues on the same card, so nothing else would announce it.
   const notices = { ...outage.notices }
@@ -61,7 +64,7 @@ function buildNotices(outage: Outage, about: About, reader: Reader): MessagesByN
 
   const messages: MessagesByName = {}
   for (const [kind, { atMs }] of Object.entries(notices) as [NoticeKind, { atMs: number }][]) {
-    const title = fill(upsTexts[reader.language].notices[kind], {
+    const title = fill(say.notices[kind], {
       cluster,
       time: moment(toCardTime(atMs), reader, 'time'),
     })
@@ -83,24 +86,4 @@ function addAbort(notice: Message, outage: Outage, { toCardTime }: About, reader
 
   const text = fill(say.deadline, { time: moment(toCardTime(deadlineMs), reader, 'second') })
   return { ...notice, text, actions: [createAbortButton(say)] }
-}
-
-function buildSilenceMessages(silence: Silence, { cluster, toCardTime }: About, reader: Reader): MessagesByName {
-  const { firstAtMs, sinceMs, fault, phase, backAtMs } = silence
-  const say = upsTexts[reader.language].silence
-  const name = `silent-${firstAtMs}`
-
-  if (phase === 'alerted') {
-    const { says, hint } = describeUpsFault(fault, reader.language)
-    const text = [says, fill(say.text, { time: moment(toCardTime(sinceMs), reader, 'time') }), hint].join('\n')
-    return { [name]: { title: fill(say.title, { cluster }), state: 'warning', text } }
-  }
-  if (phase !== 'back' || backAtMs === undefined) return {}
-
-  const text = fill(say.backText, { time: moment(toCardTime(firstAtMs), reader, 'time') })
-  const notice = fill(say.backNotice, { cluster, time: moment(toCardTime(backAtMs), reader, 'time') })
-  return {
-    [name]: { title: fill(say.backTitle, { cluster }), state: 'ok', text },
-    [`${name}-back`]: { title: notice, state: 'ok' },
-  }
 }

@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import type { Post } from '../../incidents/cards/post-incident.ts'
+import { judgeReading } from '../nut/judge.ts'
+import type { UpsObserver } from '../nut/observer.ts'
 import type { Power } from '../power.ts'
 import { type Facts, hasEnded, type RuleOrder, type UpsState } from './outage.ts'
 import type { OutageContext } from './outage-card.ts'
@@ -10,7 +12,8 @@ import { advance } from './ups-state.ts'
 import type { UpsRecord, UpsStore } from './ups-store.ts'
 
 interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
-  power: Pick<Power, 'readUps' | 'readShutdown' | 'findUpsRule'>
+  power: Pick<Power, 'readRawUps' | 'readShutdown' | 'findUpsRule'>
+  observer: UpsObserver
   store: Pick<UpsStore, 'read' | 'update'>
   jobs: Pick<RuleJobs, 'idOf' | 'read' | 'findRunningJob' | 'queue'>
   readClusterSeenAtMs(): Promise<number | undefined>
@@ -61,6 +64,7 @@ export class UpsMonitor {
     if (!facts) return
 
     const stored = await this.#replace(before, noteForIncident(before, advance(before, facts)))
+    this.#options.observer.note(facts)
     if (stored) await this.#act(stored, facts)
   }
 
@@ -80,17 +84,21 @@ export class UpsMonitor {
     return isFirst ? stored : undefined
   }
 
-  async #readFacts({ outage }: UpsState): Promise<Facts | undefined> {
-    const { cluster, power, jobs, readClusterSeenAtMs, now } = this.#options
+  async #readFacts(state: UpsState): Promise<Facts | undefined> {
+    const { cluster, power, observer, jobs, readClusterSeenAtMs, now } = this.#options
+    const { outage } = state
     const nowMs = now()
-    const reading = await power.readUps(cluster)
+    const witnessed = observer.recall()
+    const reading = await power.readRawUps(cluster)
     if (reading.state === 'not-configured') return undefined
 
     const rule = power.findUpsRule(cluster)
-    const isOnBattery = reading.state === 'read' && reading.source === 'battery'
+    const judged = judgeReading(state, { nowMs, witnessed, reading, rule })
+    const isOnBattery = judged.state === 'read' && judged.source === 'battery'
     if (!outage && !isOnBattery) {
       return {
         nowMs,
+        witnessed,
         reading,
         rule,
         record: undefined,
@@ -104,7 +112,7 @@ export class UpsMonitor {
     const job = outage?.order && (await jobs.read(jobs.idOf(outage, outage.order)))
     const runningJob = await jobs.findRunningJob()
     const [record, clusterSeenAtMs] = await Promise.all([power.readShutdown(cluster), readClusterSeenAtMs()])
-    return { nowMs, reading, rule, record, job, runningJob, clusterSeenAtMs }
+    return { nowMs, witnessed, reading, rule, record, job, runningJob, clusterSeenAtMs }
   }
 
   /** The job comes first, since the battery does not wait. People are told also if it cannot be queued. */

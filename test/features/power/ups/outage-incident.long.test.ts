@@ -12,6 +12,7 @@ import type { Window } from '../../../../src/features/incidents/oncall/oncall.ts
 import { pagerDue } from '../../../../src/features/incidents/oncall/pager-sync.ts'
 import { pagesDue } from '../../../../src/features/incidents/oncall/paging.ts'
 import { readIncidentSubject } from '../../../../src/features/incidents/oncall/push/incident-subject.ts'
+import { UpsObserver } from '../../../../src/features/power/nut/observer.ts'
 import type { ShutdownRecord } from '../../../../src/features/power/shutdown-record.ts'
 import { OutageReporter } from '../../../../src/features/power/ups/outage-reporter.ts'
 import { UpsMonitor } from '../../../../src/features/power/ups/ups-monitor.ts'
@@ -59,7 +60,13 @@ async function openSite(oncall: object = {}) {
   const shared = { cluster: 'main', power, outbox, posts: posts('main'), hash, now, toCardTime: (ms: number) => ms }
   const findNothing = async () => undefined
   const jobs = { idOf: () => 'j-1', read: findNothing, findRunningJob: findNothing, queue: findNothing }
-  const monitor = new UpsMonitor({ ...shared, store: ups, jobs, readClusterSeenAtMs: findNothing })
+  const monitor = new UpsMonitor({
+    ...shared,
+    store: ups,
+    jobs,
+    observer: new UpsObserver(now),
+    readClusterSeenAtMs: findNothing,
+  })
   const report = () =>
     new OutageReporter({ ...shared, ups, incidents: store, severities: config.oncall.severity, readerIn }).report()
 
@@ -132,16 +139,20 @@ describe('the incident of a power cut', () => {
     expect(pages.size).toBe(1)
   })
 
-  it('notifies when the UPS falls silent on battery, and is not resolved by silence', async () => {
-    const { reads, pages } = await openSite()
-    await reads('battery')
-    await reads('stale', 22)
-    expect(pages.size).toBe(1)
+  it.each([rule, undefined])(
+    'notifies once when the UPS falls silent on battery, and is not resolved by silence',
+    async (given) => {
+      const { reads, pages, power } = await openSite()
+      power.rule = given
+      await reads('battery')
+      await reads('stale', 26)
+      expect(pages.size).toBe(1)
 
-    await reads('mains')
-    expect((await reads('stale', 100)).state).toBe('open')
-    expect((await reads('mains', 12)).state).toBe('resolved')
-  })
+      await reads('mains')
+      expect((await reads('stale', 100)).state).toBe('open')
+      expect((await reads('mains', 12)).state).toBe('resolved')
+    },
+  )
 
   it('stays open until a cluster that a person has shut down is started', async () => {
     const { reads, power, runtime, list } = await openSite()

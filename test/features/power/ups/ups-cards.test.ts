@@ -4,7 +4,7 @@ import type { Card } from '../../../../src/core/cards/outbox.ts'
 import { type Language, languages } from '../../../../src/core/language.ts'
 import { plainMoments } from '../../../../src/core/time.ts'
 import type { UpsState } from '../../../../src/features/power/ups/outage.ts'
-import { buildOutageMessage, isShownAsSilent } from '../../../../src/features/power/ups/outage-card.ts'
+import { buildOutageMessage } from '../../../../src/features/power/ups/outage-card.ts'
 import { buildUpsCards } from '../../../../src/features/power/ups/ups-cards.ts'
 import { PowerFailure, rule, shutDown, shuttingDown } from './power-failure.ts'
 
@@ -12,10 +12,10 @@ function buildCards(state: UpsState, language: Language = 'en'): Card[] {
   const reader = { words: words[language], language, tz: 'UTC', nameOf: () => 'Ana' }
   const about = { cluster: 'main', rule, job: 'j-1', hash: () => 'x', toCardTime: (ms: number) => ms }
   const notices = buildUpsCards(state, { target: 'web:ops', reader }, about)
-  const { outage, silence } = state
+  const { outage, silence, forcedFlag } = state
   if (!outage) return notices
 
-  const message = buildOutageMessage(outage, { ...about, isSilent: isShownAsSilent(outage, silence) }, reader)
+  const message = buildOutageMessage(outage, { ...about, isSilent: silence?.phase === 'alerted', forcedFlag }, reader)
   return [{ key: `incident-${outage.beganAtMs}`, target: 'web:ops', order: 0, message }, ...notices]
 }
 
@@ -61,12 +61,12 @@ describe('the messages about a UPS', () => {
     expect(failure.reads('noRuntime').outage?.shown.status.runtimeSeconds).toBeUndefined()
   })
 
-  it('offer Abort in the countdown, and the shutdown when the UPS falls silent in it', () => {
+  it('offer Abort in the countdown, also when the UPS falls silent in it', () => {
     const failure = new PowerFailure().reads('critical', 10)
     expect(listButtons(failure)).toEqual(['cancel'])
 
-    expect(listButtons(failure.reads('stale', 20))).toEqual(['run.cluster.shutdown', 'cancel'])
-    expect(buildCards(failure.state)[0]?.message.text).toMatch(/^The countdown is on hold/)
+    expect(listButtons(failure.reads('stale', 20))).toEqual(['cancel'])
+    expect(buildCards(failure.state)[0]?.message.text).toMatch(/^The UPS no longer answers/)
   })
 
   it('offer Abort on the message about the countdown only while that runs', () => {

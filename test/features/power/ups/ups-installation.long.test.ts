@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Message } from '../../../../src/core/message.ts'
+import { cutPower } from '../../../../src/simulator/power.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { RealNut } from '../../../fixtures/real-nut.ts'
 import { type Chat, realTakeover, TestInstallation, until } from '../../../fixtures/test-installation.ts'
@@ -90,11 +91,13 @@ describe('a power failure', () => {
       people: [{ name: 'Ana', ids: ['web:operator'] }],
       oncall: { rotation: { everyone: ['Ana'], handoff: 'mon 09:00' } },
     })
-    for (const node of installation.sim.cluster.nodes) node.power = 'off'
+    for (const node of installation.sim.cluster.nodes) cutPower(installation.sim.cluster, node)
 
     ups.change({ mains: 'off', runtimeSeconds: 550 })
     const page = await chat.card(offersAbort, 'the page', 'operator')
-    await chat.say('operator', 'ack', 'operator', page.id)
+    const reply = (text: string) =>
+      chat.post('/api/messages', { user: 'operator', channel: 'operator', text, thread: page.id })
+    await reply('ack')
     await chat.card(
       (shown) => shown.incidentState === 'acknowledged' && offersAbort(shown),
       'the acknowledgement',
@@ -102,11 +105,35 @@ describe('a power failure', () => {
     )
 
     if (way === 'button') await chat.click('operator', page.id, 'cancel')
-    else await chat.say('operator', 'cluster abort', 'operator', page.id)
+    else await reply('cluster abort')
     await chat.card(titled(/^Ana aborted the shutdown of main/), 'the answer', 'operator')
 
     const listMessages = async () => [...(await chat.messages('ops')), ...(await chat.messages('operator'))]
     await until(async () => !(await listMessages()).some(({ message }) => offersAbort(message)), 'the end of Abort')
+  })
+
+  it('is not what the cards say when NUT orders a shutdown on mains', async () => {
+    const ups = await startSimulatedUps()
+    const chat = await startQuorum(ups.address.port, '5m', { channels: [{ post: ['web:ops'] }] })
+
+    // The flag is an order only for a worker that has read the UPS without it.
+    ups.change({ mains: 'off' })
+    await chat.card(({ incidentState }) => incidentState === 'open', 'a flicker', 'ops')
+    ups.change({ mains: 'on' })
+    const flicker = await chat.card(({ incidentState }) => incidentState === 'resolved', 'its end', 'ops')
+
+    ups.change({ variables: { 'ups.status': 'FSD OL' } })
+    const { id, message } = await chat.card(titled(/^Ordered by NUT/), 'the countdown', 'ops')
+    await chat.click('operator', id, 'cancel')
+    await chat.card(
+      (shown) => shown.incident === message.incident && shown.incidentState === 'resolved',
+      'the end',
+      'ops',
+    )
+
+    const messages = (await chat.messages('ops')).filter((listed) => listed.id.startsWith(id))
+    expect(id).not.toBe(flicker.id)
+    expect(JSON.stringify([message, messages])).not.toMatch(/power (fail|is back|again|returned)|on battery/i)
   })
 
   it('shuts the cluster down and starts it although no channel is configured, in the name of the UPS', async () => {
@@ -127,24 +154,16 @@ describe('a power failure', () => {
     expect(await ask(chat, 'recap')).toMatch(/UPS ran .*Shut down main in a power failure.*UPS ran .*Start main/)
   })
 
-  it("is read from NUT's real server: a dead driver holds the countdown, and a living one ends in the shutdown", async () => {
+  it("is read from NUT's real server: a driver that dies in the countdown does not hold the shutdown", async () => {
     const nut = await RealNut.start()
     closers.push(() => nut.close())
     const chat = await startQuorum(nut.address.port, '8s', { channels: [{ post: ['web:ops'] }] })
     const findJob = async () => (await chat.messages('ops')).find(({ message }) => message.job !== undefined)
 
     await nut.set({ 'battery.runtime': '500', 'ups.status': 'OB' })
-    await chat.card(offersAbort, 'the countdown', 'ops')
+    await chat.card(titled(/has begun the countdown/), 'the countdown', 'ops')
 
     await nut.killDriver()
-    await chat.card(titled(/^The UPS of main gives no status/), 'the alert', 'ops')
-    const held = await chat.card(titled(/no longer answers/), 'the countdown on hold', 'ops')
-    expect(held.message.incidentState).toBe('open')
-    expect(await findJob()).toBeUndefined()
-
-    await nut.startDriver()
-    await until(async () => (await nut.ask('GET VAR ups battery.runtime')).startsWith('VAR'), 'the data of the driver')
-    await nut.set({ 'battery.runtime': '500', 'ups.status': 'OB LB' })
     const job = await until(findJob, 'the shutdown')
     expect(job.message.request).toEqual({ by: 'UPS', line: 'cluster shutdown' })
   })

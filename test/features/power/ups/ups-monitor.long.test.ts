@@ -4,6 +4,7 @@ import { localMembership } from '../../../../src/app/membership.ts'
 import { openJobService, openRuntime } from '../../../../src/app/runtime.ts'
 import { loadConfig, readEnvironment } from '../../../../src/config.ts'
 import type { PagerEvent } from '../../../../src/features/incidents/oncall/pagerduty.ts'
+import { UpsObserver } from '../../../../src/features/power/nut/observer.ts'
 import { resolveFormerPagerAlert } from '../../../../src/features/power/ups/former-pager-alert.ts'
 import type { Facts } from '../../../../src/features/power/ups/outage.ts'
 import { RuleJobs } from '../../../../src/features/power/ups/rule-jobs.ts'
@@ -64,8 +65,9 @@ async function openMonitors(prefix: string) {
     new UpsMonitor({
       ...shared,
       store: { read: (cluster) => store.read(cluster), update: mortal(store.update.bind(store)) },
+      observer: new UpsObserver(() => world.nowMs),
       power: {
-        readUps: async () => world.reading,
+        readRawUps: async () => world.reading,
         readShutdown: async () => undefined,
         findUpsRule: () => ({ ...rule, countdownMs: 2000, stableForMs: 2000 }),
       },
