@@ -1,6 +1,7 @@
 import { StartBlockerCache } from '../../cluster/ha/prediction/start-blocker-cache.ts'
 import { WakeAddresses } from '../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
+import { steadyNow } from '../../core/time.ts'
 import { listManualPowerNodes, openDevices } from '../../features/drills/devices.ts'
 import { expectedEventCard } from '../../features/incidents/cards/incident-card.ts'
 import { createReader } from '../../features/incidents/cards/incident-lines.ts'
@@ -105,7 +106,7 @@ export function startVerdictPosters(
       outbox,
       posts: posts(name),
       trail: audit.trail,
-      now: Date.now,
+      now: steadyNow,
       incidentNow: runtime.now,
       events: runtime.labTime ? undefined : openEventLog(runtime, name),
       log,

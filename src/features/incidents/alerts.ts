@@ -1,4 +1,5 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { clockSlackMs } from '../../core/time.ts'
 import { isHarmless } from './effects.ts'
 import { beginsFault, isAmongFaults, isDeath } from './faults/guest-fault.ts'
 import type { Incident, Problem } from './incidents.ts'
@@ -49,7 +50,7 @@ export function mustAlert(incident: Incident, event: ClusterEvent, problem: Prob
     }
     case 'resolved': {
       if (hasValidAcknowledgement(incident, now)) return false
-      return !reopenedAt || now - Date.parse(reopenedAt) >= flappingMs
+      return !reopenedAt || Math.abs(now - Date.parse(reopenedAt)) >= flappingMs
     }
   }
 }
@@ -60,6 +61,12 @@ export function alertAgain(incident: Incident, now: number): Incident {
   // The acknowledgement ends here: it was about the earlier problems only.
   const ack = incident.ack && { ...incident.ack, until: alertedAt }
   return { ...incident, state: 'open', alerts: incident.alerts + 1, alertedAt, ack }
+}
+
+/** After the clock was set back, escalation counts from now, instead of waiting for the time of the alert to come again. */
+export function redateFutureAlert(incident: Incident, now: number): Incident {
+  const isInFuture = Date.parse(incident.alertedAt) > now + clockSlackMs
+  return isInFuture ? { ...incident, alertedAt: new Date(now).toISOString() } : incident
 }
 
 /** Opens an incident again that was resolved automatically. An acknowledgement goes on for a while. */

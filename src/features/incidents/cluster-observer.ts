@@ -40,7 +40,9 @@ export class ClusterObserver {
     const now = this.#options.now()
     const incidentNow = this.#options.incidentNow()
     const elapsedMs = Math.max(now - this.#lastRefresh.now, incidentNow - this.#lastRefresh.incidentNow)
-    if (incidents.length === 0 || elapsedMs < refreshEveryMs) return {}
+    const wasClockSetBack = now < this.#lastRefresh.now
+    const isDue = elapsedMs >= refreshEveryMs || wasClockSetBack
+    if (incidents.length === 0 || !isDue) return {}
     this.#lastRefresh = { now, incidentNow }
 
     const wanted = new Set(incidents.flatMap(listAffectedGuests))

@@ -1,3 +1,4 @@
+import { clockSlackMs } from '../../core/time.ts'
 import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 import type { Seal } from '../../engine/store/seal.ts'
@@ -183,7 +184,11 @@ export class IncidentStore {
 
   /** Incidents that changed a while ago and whose cards do not show it, because a process crashed. */
   async notShown(): Promise<Incident[]> {
-    const ids = await this.#redis.zrangebyscore(this.#key('due'), '-inf', this.#now() - showAfterMs)
+    const [overdue, beforeClockStep] = await Promise.all([
+      this.#redis.zrangebyscore(this.#key('due'), '-inf', this.#now() - showAfterMs),
+      this.#redis.zrangebyscore(this.#key('due'), this.#now() + clockSlackMs, '+inf'),
+    ])
+    const ids = [...overdue, ...beforeClockStep]
     const incidents = await this.getAll(ids)
     const unreadable = ids.filter((id) => !incidents.some((incident) => incident.id === id))
     if (unreadable.length > 0) await this.#redis.zrem(this.#key('due'), ...unreadable)

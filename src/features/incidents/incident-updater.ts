@@ -5,6 +5,7 @@ import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { type Expectation, findCourse } from '../../core/expected.ts'
 import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
+import { steadyNow } from '../../core/time.ts'
 import type { EventLog } from '../watch/event-log.ts'
 import { guestsStillDown } from './affected.ts'
 import { applyEvents, type Context } from './apply-events.ts'
@@ -100,8 +101,7 @@ export class IncidentUpdater {
     const refreshUnlessResting = async (): Promise<void> => {
       if (performance.now() >= this.#restsUntilMs) await this.refresh()
     }
-    const readStartBlockers = async (): Promise<void> =>
-      this.#options.startBlockers?.refresh(this.#options.now(), signal)
+    const readStartBlockers = async (): Promise<void> => this.#options.startBlockers?.refresh(steadyNow(), signal)
     const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
 
     this.#done ??= Promise.all([

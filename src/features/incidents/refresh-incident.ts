@@ -1,5 +1,5 @@
 import { guestsStillDown, isSettled } from './affected.ts'
-import { expireAcknowledgement } from './alerts.ts'
+import { expireAcknowledgement, redateFutureAlert } from './alerts.ts'
 import { resolveIfOver } from './apply-events.ts'
 import { isGuestProblem } from './effects.ts'
 import { followGuests, forgetGuestStates } from './follow-guests.ts'
@@ -53,6 +53,7 @@ export function refreshIncident(incident: Incident, observation: Observation): I
     }
   }
 
+  next = redateFutureAlert(next, now)
   next = labelMaintenance(next, windows, now)
   return next === incident ? incident : raiseVersion(next)
 }

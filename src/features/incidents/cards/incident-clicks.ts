@@ -155,7 +155,7 @@ function isDoubleClickOnNextButton({ timeline }: Incident, { identity, action, e
 
   // A typed acknowledgement has the key of the card that answered it.
   const wasTyped = last.act.once?.startsWith('c-') === true
-  return !wasTyped && now - Date.parse(last.at) < doubleClickMs
+  return !wasTyped && Math.abs(now - Date.parse(last.at)) < doubleClickMs
 }
 
 type NoteClick = Pick<Click, 'card' | 'identity' | 'target' | 'locales'>

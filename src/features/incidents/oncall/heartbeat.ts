@@ -1,6 +1,7 @@
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import type { Secret } from '../../../core/secret.ts'
 import type { CardStore } from '../../../engine/messaging/outbox.ts'
+import { capExpiry } from '../../../engine/store/clock-steps.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 
 interface WatchedCluster {
@@ -59,6 +60,7 @@ export class Heartbeat {
     await this.#sendProbe()
     if (!(await this.isWell())) return false
 
+    await capExpiry(redis, `${prefix}:heartbeat`, everyMs)
     const reserved = await redis.set(`${prefix}:heartbeat`, '1', 'PX', Math.max(1, everyMs - 50), 'NX')
     if (reserved !== 'OK') return false
 
@@ -79,19 +81,18 @@ export class Heartbeat {
     const isUnderWay = card && card.sent !== card.version
     if (isUnderWay) return
 
-    const nowMs = now()
-    const message = { title: String(nowMs), state: 'ok' } as const
-    await outbox.put({ key: probeKey, target: `${probePlatform}:${probeKey}`, message, order: nowMs })
+    const message = { title: String(now()), state: 'ok' } as const
+    await outbox.put({ key: probeKey, target: `${probePlatform}:${probeKey}`, message, order: card?.order ?? 0 })
   }
 
-  /** Whether every cluster is polled and the probes arrive. */
+  /** Whether every cluster is polled and the probes arrive. A time from before the clock was set back proves neither. */
   async isWell(): Promise<boolean> {
     const { cards, watched, now, everyMs } = this.#options
     const nowMs = now()
     const lateMs = lateAfterMs(everyMs)
 
     const isPollLate = ({ polledAt, pollMs }: WatchedCluster) =>
-      polledAt === undefined || nowMs - polledAt > Math.max(lateMs, pollMs * 5)
+      polledAt === undefined || Math.abs(nowMs - polledAt) > Math.max(lateMs, pollMs * 5)
     const clusters = await watched()
     if (clusters.some(isPollLate)) return false
 
@@ -101,7 +102,7 @@ export class Heartbeat {
 
     // A probe may still be on its way, but not for long.
     const sentAtMs = Number(card.message.title)
-    return nowMs - sentAtMs <= lateMs
+    return Math.abs(nowMs - sentAtMs) <= lateMs
   }
 }
 

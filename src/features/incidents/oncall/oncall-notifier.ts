@@ -217,7 +217,7 @@ export class OncallNotifier {
 
     if (isFinished) {
       await redis.hdel(this.#key('pending'), page)
-    } else if (waitedMs >= acceptedWithinMs * pending.tried) {
+    } else if (Math.abs(waitedMs) >= acceptedWithinMs * pending.tried) {
       const incident = await incidents.get(pending.incident)
       if (incident?.state === 'open') await this.#tryNextAccount(pending, incident)
     }

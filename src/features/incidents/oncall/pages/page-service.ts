@@ -4,6 +4,7 @@ import type { Language } from '../../../../core/language.ts'
 import type { Target } from '../../../../core/message.ts'
 import type { Words } from '../../../../core/ports.ts'
 import type { Identity } from '../../../../core/roles.ts'
+import { clockSlackMs } from '../../../../core/time.ts'
 import type { CardStore } from '../../../../engine/messaging/outbox.ts'
 import type { Reader } from '../../cards/incident-lines.ts'
 import type { Notification } from '../../incidents.ts'
@@ -118,7 +119,9 @@ export class PageService implements Pages {
     }
     if (page.ack) return
 
-    const dueCount = Math.floor((now() - atMs) / acceptedWithinMs) + 1
+    // After the clock was set back, nobody knows how long the page has waited, so every account is tried.
+    const wasClockSetBack = atMs > now() + clockSlackMs
+    const dueCount = wasClockSetBack ? accounts.length : Math.floor((now() - atMs) / acceptedWithinMs) + 1
     for (const account of accounts.slice(0, dueCount)) await this.#putDirectMessage(page, account)
     if (dueCount > accounts.length) await record('failed', personName)
   }

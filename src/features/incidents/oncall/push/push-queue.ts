@@ -1,3 +1,4 @@
+import { clockSlackMs } from '../../../../core/time.ts'
 import {
   type Job,
   openQueue,
@@ -59,6 +60,12 @@ export class PushQueue {
     const id = job.id!
     let push = seal.unwrap<Push>('push', id, await redis.get(this.#key(id)))
 
+    const setBackMs = (push?.storedAtMs ?? 0) - now()
+    if (push && setBackMs > clockSlackMs) {
+      push = { ...push, queuedAtMs: push.queuedAtMs - setBackMs, notBeforeMs: push.notBeforeMs - setBackMs }
+      await this.#store(push)
+    }
+
     while (push && push.state !== 'finished') {
       const waitMs = push.notBeforeMs - now()
       if (waitMs > 0) await postpone(job, token, Math.ceil(waitMs / speed))
@@ -71,8 +78,9 @@ export class PushQueue {
   }
 
   async #store(push: Push): Promise<void> {
-    const { redis, seal } = this.#options
-    await redis.set(this.#key(push.id), seal.wrap('push', push.id, push), 'EX', keepPagesSeconds)
+    const { redis, seal, now } = this.#options
+    const sealed = seal.wrap('push', push.id, { ...push, storedAtMs: now() })
+    await redis.set(this.#key(push.id), sealed, 'EX', keepPagesSeconds)
   }
 
   #key = (id: string) => `${this.#options.prefix}:oncall:push:${id}`

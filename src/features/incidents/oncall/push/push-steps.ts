@@ -24,6 +24,8 @@ export interface Push {
   queuedAtMs: number
   /** No request is made before this time, by whichever worker. */
   notBeforeMs: number
+  /** If this is in the future, the clock was set back since. Earlier releases did not store it. */
+  storedAtMs?: number
   failedAttempts: number
   /** Why sending has ended without success. */
   problem?: PushProblem
