@@ -32,6 +32,8 @@ export interface PrivateRedisOptions {
   binary?: string | undefined
   /** `test`: `stop()` deletes the data. @default 'lab' */
   kind?: 'lab' | 'test' | undefined
+  /** Gets the line that says that a damaged file was repaired. @default console.error */
+  warn?: (line: string) => void
 }
 
 /** Unix sockets take about 104 bytes on macOS and 108 on Linux. */
@@ -49,7 +51,8 @@ export async function startPrivateRedis(options: PrivateRedisOptions): Promise<P
 
   const socketPath = join(sockets, 'redis.sock')
   const claim = await claimFolder(join(sockets, 'claim.sock'), folder)
-  const start = () => launchRedis({ folder, socketPath, binary: options.binary })
+  const { binary, warn = console.error } = options
+  const start = () => launchRedis({ folder, socketPath, binary, warn })
   let server = await start().catch(async (error) => {
     await release(claim)
     throw error

@@ -9,6 +9,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { bestEffort } from '../../core/evidence/observed.ts'
+import { describeAofDamage, repairAof } from './aof-repair.ts'
 
 /** The private Redis cannot be used. The message says what to do. */
 export class NoPrivateRedis extends Error {
@@ -79,9 +80,14 @@ export async function launchRedis(options: {
   folder: string
   socketPath: string
   binary: string | undefined
+  warn(line: string): void
 }): Promise<RedisProcess> {
   const { folder, socketPath, binary = '' } = options
   await waitUntilSocketIsFree(socketPath, folder)
+
+  const repair = await repairAof(folder)
+  if (repair.kind === 'refused') throw new NoPrivateRedis(repair.message)
+  if (repair.kind === 'repaired') options.warn(repair.message)
 
   const log = join(folder, 'redis.log')
   const args = ['-c', guardScript, 'quorum-redis', binary, log, ...buildServerArguments(folder, socketPath)]
@@ -108,7 +114,8 @@ export async function launchRedis(options: {
     return { pid, end, kill9: () => kill9(pid, guard, end) }
   } catch (error) {
     await end()
-    throw error
+    const damage = await describeAofDamage(folder)
+    throw damage === undefined ? error : new NoPrivateRedis(damage, { cause: error })
   }
 }
 

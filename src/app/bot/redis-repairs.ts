@@ -1,0 +1,40 @@
+/** Tells the channels that the file of the private Redis was repaired, at the start or when the server was started again. */
+import { resolve } from 'node:path'
+import { fill } from '../../core/language.ts'
+import { repeat } from '../../core/repeat.ts'
+import { announceRepairs } from '../../engine/store/aof-repair.ts'
+import { hasPrivateRedisData } from '../../engine/store/private-redis.ts'
+import { postWarning } from '../post-warning.ts'
+import type { Runtime } from '../runtime.ts'
+
+const texts = {
+  en: {
+    title: 'Quorum has repaired its Redis file',
+    text: 'The end of the file was damaged, which a power cut can cause, and was cut off. What Quorum stored last may be missing: check `job list` and `incident list`. A copy of the damaged file is `{copyPath}`.',
+  },
+  es: {
+    title: 'Quorum reparó su archivo de Redis',
+    text: 'El final del archivo estaba dañado, lo que puede pasar con un corte de luz, y se recortó. Puede faltar lo último que Quorum guardó: revisa `job list` e `incident list`. Hay una copia del archivo dañado en `{copyPath}`.',
+  },
+}
+
+const checkEveryMs = 5000
+
+/** Returns the function that stops it. */
+export function watchForRedisRepairs(runtime: Runtime, dataDir: string): () => void {
+  const stop = new AbortController()
+  const post = (copyPath: string): Promise<void> =>
+    postWarning(runtime, `redis-repair-${runtime.seal.name(copyPath)}`, (language) => ({
+      title: texts[language].title,
+      text: fill(texts[language].text, { copyPath }),
+    }))
+
+  if (hasPrivateRedisData(dataDir)) {
+    void repeat(() => announceRepairs(resolve(dataDir, 'redis'), post), {
+      everyMs: checkEveryMs,
+      signal: stop.signal,
+      onError: (error) => runtime.log.warn({ error: error.message }, 'a repair of Redis could not be announced'),
+    })
+  }
+  return () => stop.abort()
+}
