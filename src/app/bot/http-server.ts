@@ -11,6 +11,7 @@ import { longestSecret } from '../../engine/jobs/secret-box.ts'
 import { applyPagerAction } from '../../features/incidents/oncall/pager-sync.ts'
 import { pagerHook } from '../../features/incidents/oncall/pagerduty.ts'
 import { openSecrets, type Runtime } from '../runtime.ts'
+import { type DeliveryHealth, monitorDelivery } from './delivery-health.ts'
 import type { LoopHealth } from './loop-health.ts'
 
 interface Parts {
@@ -53,7 +54,11 @@ export async function openHttpServer(parts: Parts): Promise<Opened> {
   // A second bot on the same machine works without these listeners.
   const warnAndGoOn = (error: Error) => void log.warn({ error: error.message }, 'an HTTP listener could not be opened')
 
-  const operatorPages = monitoringApp(parts)
+  const platforms = (['slack', 'discord'] as const).filter((platform) => parts[platform] !== undefined)
+  const delivery = monitorDelivery(parts.runtime, platforms)
+  servers.push(delivery)
+
+  const operatorPages = monitoringApp(parts, delivery)
   const publicPages = publicApp(parts)
   if (isOnlyLocal(parts)) publicPages.route('/', forLocalRequests(operatorPages))
   const http = open(publicPages, listen, 'health and links', tls)
@@ -110,13 +115,14 @@ function publicApp({ runtime, incidents, slack, logs }: Parts): Hono {
 
 const unlessEmpty = (lines: string[] = []): string[] | undefined => (lines.length > 0 ? lines : undefined)
 
-function monitoringApp({ runtime, slack, discord, loops, metrics }: Parts): Hono {
+function monitoringApp({ runtime, slack, discord, loops, metrics }: Parts, delivery: DeliveryHealth): Hono {
   const parts = () => ({
     slack: slack?.connected(),
     slackTroubles: unlessEmpty(slack?.troubles()),
     discord: discord?.connected(),
     discordTroubles: unlessEmpty(discord?.troubles()),
     ...loops.failingParts(),
+    ...delivery.failingParts(),
   })
   return monitoring({ redis: runtime.queueRedis, parts, metrics })
 }

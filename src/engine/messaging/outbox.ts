@@ -87,6 +87,7 @@ export class CardStore {
   readonly #prefix: string
   readonly #seal: Seal
   readonly #track: TrackRecord
+  readonly #sentCounts = new Map<string, number>()
 
   constructor(redis: Redis, prefix: string, seal: Seal) {
     this.#redis = redis
@@ -212,7 +213,15 @@ export class CardStore {
       .exec()
   }
 
+  /** How many posts and edits a platform has accepted from this process. */
+  countSent(platform: string): number {
+    return this.#sentCounts.get(platform) ?? 0
+  }
+
   async sent(card: StoredCard, posted: string): Promise<void> {
+    const platform = platformOf(card.target)
+    this.#sentCounts.set(platform, this.countSent(platform) + 1)
+
     await this.#redis.eval(
       sentScript,
       2,

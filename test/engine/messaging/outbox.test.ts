@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
 import { Gone, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
+import { DeliveryMonitor } from '../../../src/engine/messaging/delivery-monitor.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { FakeCarrier } from '../../fixtures/fake-carrier.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
@@ -54,6 +55,48 @@ function office(on = testRedis) {
   }
   return { redis, prefix, outbox, cards, chat, deliver, put, locksRunOut }
 }
+
+describe.concurrent('the monitor of deliveries', () => {
+  function monitored() {
+    const parts = office()
+    let nowMs = 0
+    const monitor = new DeliveryMonitor('toy', parts.cards, () => nowMs)
+    const checkAfter = async (ms: number) => {
+      nowMs += ms
+      await monitor.check()
+      return { isStuck: monitor.isStuck, targets: monitor.overdueTargets }
+    }
+    return { ...parts, checkAfter }
+  }
+  const allWell = { isStuck: false, targets: [] }
+
+  test('names an overdue message, and calls the platform stuck until any message arrives', async () => {
+    const { put, cards, checkAfter } = monitored()
+    const accept = async (key: string) => cards.sent((await cards.get(key))!, 'posted')
+    await put('a', 'never accepted')
+    await checkAfter(0)
+    expect(await checkAfter(30_000)).toEqual(allWell)
+    expect(await checkAfter(10_000)).toEqual({ isStuck: true, targets: ['toy:room'] })
+
+    await put('b', 'accepted')
+    await accept('b')
+    expect(await checkAfter(60_000)).toEqual({ isStuck: false, targets: ['toy:room'] })
+
+    await accept('a')
+    expect(await checkAfter(0)).toEqual(allWell)
+  })
+
+  test('does not count a message for a deleted channel', async () => {
+    const { put, cards, chat, deliver, checkAfter } = monitored()
+    chat.before = () => Promise.reject(new Gone('channel_not_found'))
+    await put('a', 'refused')
+    await checkAfter(0)
+
+    deliver()
+    await until(async () => (await cards.lanes('toy')).length === 0, 'the refusal')
+    expect(await checkAfter(60_000)).toEqual(allWell)
+  })
+})
 
 describe.concurrent('the outbox', () => {
   test('stores before it sends: what was said while no chat was connected is shown when one is', async () => {

@@ -1,0 +1,37 @@
+/** Runs a `DeliveryMonitor` for each chat platform, and words its result for `/readyz`. */
+import { repeat } from '../../core/repeat.ts'
+import { DeliveryMonitor } from '../../engine/messaging/delivery-monitor.ts'
+import type { Runtime } from '../runtime.ts'
+
+const checkEveryMs = 5000
+
+export interface DeliveryHealth {
+  /** Empty while all is well, otherwise such as `{ 'delivery:slack': false, undelivered: ['slack:C0123'] }`. */
+  failingParts(): Record<string, false | string[]>
+  close(): Promise<void>
+}
+
+export function monitorDelivery({ cards, log }: Runtime, platforms: readonly string[]): DeliveryHealth {
+  const stop = new AbortController()
+  const monitors = platforms.map((platform) => new DeliveryMonitor(platform, cards))
+
+  void repeat(() => Promise.all(monitors.map((monitor) => monitor.check())), {
+    everyMs: checkEveryMs,
+    signal: stop.signal,
+    onError: (error) => log.warn({ error: error.message }, 'the outbox could not be checked'),
+  })
+
+  return {
+    failingParts() {
+      const parts: Record<string, false | string[]> = {}
+      for (const { platform, isStuck } of monitors) {
+        if (isStuck) parts[`delivery:${platform}`] = false
+      }
+
+      const targets = monitors.flatMap(({ overdueTargets }) => overdueTargets)
+      if (targets.length > 0) parts.undelivered = targets
+      return parts
+    },
+    close: async () => stop.abort(),
+  }
+}
