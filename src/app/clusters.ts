@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { hostOf, isLoopback } from '../config/address.ts'
 import type { Config } from '../config.ts'
+import { steadyNow } from '../core/time.ts'
 import { withSharedResources } from '../proxmox/cache.ts'
 import { createProxmox, createProxmoxWriter, type ProxmoxOptions } from '../proxmox/client.ts'
 import { createClusters } from '../proxmox/clusters.ts'
@@ -46,7 +47,7 @@ const openClients = <P extends Proxmox>(
 export const openViews = (settings: Settings) =>
   openClients(settings, 'read', (options) => {
     const proxmox = withMemberTracking(createProxmox(options), options.nodes)
-    return withSharedResources(withQuorumCheck(proxmox, Date.now))
+    return withSharedResources(withQuorumCheck(proxmox, steadyNow))
   })
 
 /**

@@ -94,7 +94,7 @@ export interface Proxmox
   /** `user@realm` and token name that these calls are made as. */
   readonly identity: { user: string; tokenid?: string }
   capabilities(options?: CallOptions): Promise<Capabilities>
-  /** The node that was asked about the cluster since this time because none has quorum. Only `withQuorumCheck` adds it. */
+  /** The node that was asked about the cluster since this `steadyNow` because none has quorum. Only `withQuorumCheck` adds it. */
   nodeReadWithoutQuorum?(sinceMs: number): string | undefined
 }
 

@@ -4,6 +4,7 @@ import { fill, type Language } from '../../core/language.ts'
 import { type Message, stateIcons, type Table } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import { arrangeTable, type Cell } from '../../core/table.ts'
+import { steadyNow } from '../../core/time.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { andMore, type CardLook, isShellField, type Log } from '../cards.ts'
 import { cellText, isDetail, labelledCells, writeFirst } from '../marks.ts'
@@ -143,7 +144,7 @@ export function listenToHome(
   log: Log,
 ): void {
   const onError = ({ message }: Error) => log.warn({ error: message }, 'Slack gives no link to a card')
-  const knownLinks = new AnswerCache<string | undefined>({ freshMs: linkFreshMs, now: Date.now, onError })
+  const knownLinks = new AnswerCache<string | undefined>({ freshMs: linkFreshMs, now: steadyNow, onError })
 
   async function askForLink(posted: string): Promise<string | undefined> {
     const { channel, ts, isPrivate } = parsePlace(posted)

@@ -13,6 +13,7 @@ import type { Field } from '../message.ts'
 import { refuseUnlessItCanWait } from '../parsing/due-order.ts'
 import { convertArguments } from '../parsing/parse.ts'
 import type { ProxmoxPort, Words } from '../ports.ts'
+import { steadyNow } from '../time.ts'
 import { nameClusterInPlan } from './name-cluster.ts'
 import { noNode, type Order } from './order.ts'
 import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
@@ -51,7 +52,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
     })
   }
 
-  const beganAtMs = Date.now()
+  const beganAtMs = steadyNow()
   const client = cluster === '' ? undefined : services.clusters.get(cluster)
   let reader = client && withCurrentGuests(client)
   let hidden: HiddenList[] = []
