@@ -18,6 +18,7 @@ import { type Network, ownServicesAt } from '../features/doctor/location-checks.
 import type { OncallLook } from '../features/doctor/oncall-checks.ts'
 import type { Doctor } from '../features/doctor/port.ts'
 import { type RightsBoard, reportEveryMs } from '../features/doctor/rights-board.ts'
+import type { ShutdownStore } from '../features/power/shutdown-store.ts'
 import { createProxmox, type ProxmoxOptions } from '../proxmox/client.ts'
 import { lookAtCertificate } from '../proxmox/http/certificate.ts'
 import { endpointOrigin } from '../proxmox/http/endpoints.ts'
@@ -30,6 +31,7 @@ import { reachOf } from './contacts.ts'
 import { explainer } from './explain-error.ts'
 import { readUpsOf } from './power.ts'
 import type { Runtime } from './runtime.ts'
+import { type TokenTest, testTokensEveryMs } from './worker/tokens.ts'
 
 export const connectTimeoutMs = 3000
 const readTimeoutMs = 8000
@@ -59,6 +61,7 @@ export function openDoctor(parts: {
   redis: Redis
   board: RightsBoard
   chat: ChatLooks
+  shutdowns: ShutdownStore
 }): Doctor & { close(): Promise<void> } {
   const { config, environment, catalogue, chat, nodes, board } = parts
   const clusters = config.clusters.map((cluster) => watchCluster(cluster, config, board, nodes.get(cluster.name)))
@@ -68,6 +71,7 @@ export function openDoctor(parts: {
     redis: { at: environment.redis, look: () => lookAtRedis(parts.redis) },
     clusters,
     entries: config,
+    shutdowns: parts.shutdowns,
     chat,
     validateCards: slackCardValidator(config),
     ...networkOf(environment),
@@ -187,7 +191,7 @@ export const openHomes = (environment: Environment): Pick<Doctor, 'ownServicesAt
 
 /**
  * Reports to the bot, now and every few minutes, what the tokens of this worker may do and whether it has root's password. After
- * an error, the next turn reports again.
+ * an error, the next turn reports again. The cheap `testTokens` runs more often, and a change that it finds is reported at once.
  */
 export function reportRights(parts: {
   config: Config
@@ -195,6 +199,7 @@ export function reportRights(parts: {
   board: RightsBoard
   writers: { get(name: string): ProxmoxWriter }
   access: ProxmoxAccessPort
+  testTokens?: TokenTest | undefined
   onError: (error: unknown) => void
 }): { stop(): void } {
   const { config, board, writers, access } = parts
@@ -226,13 +231,33 @@ export function reportRights(parts: {
     if (forAccess) await board.post(name, 'access', await readTokenRights(forAccess, codeOf))
   }
 
-  // No report waits for another, so that a slow cluster does not delay those of the others.
-  const reportAll = (): void => {
-    for (const cluster of config.clusters) report(cluster).catch(parts.onError)
+  const stopping = new AbortController()
+  const { signal } = stopping
+  const clustersInTest = new Set<Cluster>()
+  const test = async (cluster: Cluster): Promise<void> => {
+    if (!parts.testTokens || clustersInTest.has(cluster)) return
+
+    clustersInTest.add(cluster)
+    const result = await parts.testTokens(cluster.name, signal).finally(() => clustersInTest.delete(cluster))
+    if (result === 'changed') await report(cluster)
   }
 
-  reportAll()
-  const timer = setInterval(reportAll, reportEveryMs)
-  timer.unref()
-  return { stop: () => clearInterval(timer) }
+  // No cluster waits for another, so that a slow one delays nothing.
+  const repeatForAll = (work: (cluster: Cluster) => Promise<void>, everyMs: number): void => {
+    const runAll = (): void => {
+      for (const cluster of config.clusters) {
+        work(cluster).catch((error) => {
+          if (!signal.aborted) parts.onError(error)
+        })
+      }
+    }
+
+    runAll()
+    const timer = setInterval(runAll, everyMs).unref()
+    signal.addEventListener('abort', () => clearInterval(timer))
+  }
+
+  repeatForAll(report, reportEveryMs)
+  repeatForAll(test, testTokensEveryMs)
+  return { stop: () => stopping.abort() }
 }

@@ -1,5 +1,6 @@
 import { bestEffort } from '../../core/evidence/observed.ts'
 import type { AccessRole, AclEntry, Proxmox } from '../../proxmox/port.ts'
+import { findTokenExpiry, type TokenExpiry } from './token-faults.ts'
 
 /** The permissions of one API token, in a form that can be stored as JSON. */
 export interface TokenRights {
@@ -10,6 +11,8 @@ export interface TokenRights {
   /** The ACL and the roles are left out if the token may not read them. */
   acl?: AclEntry[]
   roles?: AccessRole[]
+  /** Reports of earlier releases lack it. */
+  expiry?: TokenExpiry
 }
 
 /** A token whose permissions could not be read, because Proxmox refused it or did not answer. */
@@ -21,24 +24,27 @@ export interface TokenTrouble {
 
 export type TokenLook = TokenRights | TokenTrouble
 
+export const tokenIdOf = ({ identity: { user, tokenid } }: Pick<Proxmox, 'identity'>): string =>
+  tokenid === undefined ? user : `${user}!${tokenid}`
+
 /** Reads the permissions of a token. A failure is returned, never thrown. */
 export async function readTokenRights(
   proxmox: Proxmox,
   getErrorCode: (error: unknown) => string | undefined,
   signal?: AbortSignal,
 ): Promise<TokenLook> {
-  const { user, tokenid } = proxmox.identity
-  const token = tokenid === undefined ? user : `${user}!${tokenid}`
+  const token = tokenIdOf(proxmox)
   const options = signal ? { signal } : {}
 
   try {
     const permissions = await proxmox.permissions(options)
-    const [acl, roles] = await Promise.all([
+    const [acl, roles, users] = await Promise.all([
       bestEffort(proxmox.accessList(options), 'it only refines the advice', []),
       bestEffort(proxmox.accessRoles(options), 'it only refines the advice'),
+      bestEffort(proxmox.users(options), 'the expiry is shown as unknown', []),
     ])
 
-    const rights: TokenRights = { token, permissions }
+    const rights: TokenRights = { token, permissions, expiry: findTokenExpiry(token, users) }
     if (acl.length > 0) rights.acl = acl
     if (roles) rights.roles = roles
     return rights

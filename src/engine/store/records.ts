@@ -193,6 +193,8 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   // The health report.
   'health-report': record({ checkedAtMs: number, seenAtSeconds: number, ofChecks: object, ofGuests: object }),
   'health-announced': record({ roundCount: number, lastSeenAtMsById: object }),
+  'health-tokens': record({ faults: z.array(object), changeCount: number }),
+  'health-unwatched': record({ periods: z.array(object) }),
   'health-snoozes': record({ untilMsById: object }),
   'health-brief': record({ cluster: text, target: text, when: text, cronPattern: text, language, tz: text }),
 

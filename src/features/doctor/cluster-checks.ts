@@ -1,9 +1,10 @@
 /** The checks of `doctor` for a cluster: its endpoints and certificates, quorum, clocks and API tokens. */
 import { held, type TokenLook, type TokenRights } from '../../cluster/access/rights.ts'
+import { extendTokenLine, warnBeforeExpirySeconds } from '../../cluster/access/token-faults.ts'
 import { hostOf } from '../../config/address.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/evidence/observed.ts'
-import { quoteForShell, shellLine } from '../../core/shell.ts'
+import { quoteForShell } from '../../core/shell.ts'
 import type { CertificateLook } from '../../proxmox/http/certificate.ts'
 import type { ClusterStatus, Proxmox, Version } from '../../proxmox/port.ts'
 import { grantLines } from './grant.ts'
@@ -143,16 +144,24 @@ export function tokenCheck(kind: 'read' | 'act', look: Look, say: Say): Found {
   if (look === 'nobody') return result('unknown', what, say('tokenNobody'), 'quorum worker')
 
   const { token } = look
-  if ('permissions' in look) return result('pass', what, say('tokenPass', { token }))
+  if ('permissions' in look) return expiryCheck(what, look, say)
   if (look.trouble === 'unreachable') {
     return result('fail', what, say('tokenUnreachable', { token, raw: look.raw }), say('tokenRetry'))
   }
 
   const [user = '', name = ''] = token.split('!')
-  const removeExpiry = shellLine`pveum user token modify ${user} ${name} --expire 0`
   // The token `read` has permissions of its own; the token `act` has those of its user.
   const createAgain = say('tokenAnew', { user: quoteForShell(user), name, privsep: kind === 'read' ? 1 : 0 })
-  return result('fail', what, say('tokenRefused', { token }), removeExpiry, createAgain)
+  return result('fail', what, say('tokenRefused', { token }), extendTokenLine(token), createAgain)
+}
+
+function expiryCheck(what: string, { token, expiry = 'unknown' }: TokenRights, say: Say): Found {
+  if (expiry === 'never') return result('pass', what, say('tokenPass', { token }))
+  if (expiry === 'unknown') return result('pass', what, say('tokenUndated', { token }))
+
+  const found = say('tokenUntil', { token, day: new Date(expiry.atSeconds * 1000).toISOString().split('T')[0] })
+  const endsSoon = expiry.atSeconds - Date.now() / 1000 < warnBeforeExpirySeconds
+  return endsSoon ? result('warn', what, found, expiry.line) : result('pass', what, found)
 }
 
 const audits = [

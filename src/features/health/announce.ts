@@ -4,6 +4,7 @@ import { fill, type Locale } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
 import { checkCard, healthCard, type Summary, summarize } from './cards.ts'
 import { daySeconds } from './check.ts'
+import { failingToken } from './checks/tokens.ts'
 import type { Announced } from './health-store.ts'
 import { groupFindings, type ListedFinding, type Report } from './report.ts'
 import { texts } from './texts.ts'
@@ -83,9 +84,11 @@ function cardsByTopic(summary: Summary, announced: Announced, locale: Locale): [
   const words = texts[locale.language]
   const isFirst = announced.roundCount === 0
   function isNews({ id, kind }: ListedFinding): boolean {
-    if (isFirst || id in summary.snoozes) return true
+    if (id in summary.snoozes) return true
+    // The watcher does not report all that was there before it began, but the test of the tokens does.
+    if (isFirst) return kind !== failingToken
     const wasPosted = id in announced.lastSeenAtMsById
-    return !wasPosted && !kind.opensIncident
+    return !wasPosted && !kind.isPostedElsewhere
   }
 
   const groups = groupFindings(summary.active.filter(isNews), 'check')

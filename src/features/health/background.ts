@@ -5,8 +5,8 @@ import { afterEachWait } from './gate.ts'
 import { listFindings, type Report } from './report.ts'
 import { runChecks } from './run-checks.ts'
 
-/** The pause before each request, which keeps the checks of a cluster under one request a second. */
-export const requestPauseMs = 1250
+/** The pause before each request, which keeps the checks of a cluster and of its tokens under one request a second. */
+export const requestPauseMs = 1400
 
 interface Round {
   cluster: string

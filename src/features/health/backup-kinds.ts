@@ -11,14 +11,14 @@ export const backupKinds = {
   failed: {
     id: 'backup-failed',
     severity: 'critical',
-    opensIncident: true,
+    isPostedElsewhere: true,
     en: { ...en, says: 'The last backup of {guest} failed on {day}: {error}.' },
     es: { ...es, says: 'El último respaldo de {guest} falló el {day}: {error}.' },
   },
   jobFailed: {
     id: 'backup-job-failed',
     severity: 'critical',
-    opensIncident: true,
+    isPostedElsewhere: true,
     en: { says: 'The last backup job on {node} failed on {day}: {error}.', advice: 'Its log: `/pve task log {task}`' },
     es: {
       says: 'El último trabajo de respaldo en {node} falló el {day}: {error}.',

@@ -1,10 +1,13 @@
 /** Shows the report of a cluster's health checks: as a card, as the card of one check, and as one line in `status`. */
+import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
 import { asDetail } from '../../core/cards/marks.ts'
 import { fill, type Locale } from '../../core/language.ts'
 import { commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
 import { moment, plainMoments } from '../../core/time.ts'
 import type { Check } from './check.ts'
+import { findingId } from './check.ts'
 import { fileSystems } from './checks/file-systems.ts'
+import { toTokenFinding } from './checks/tokens.ts'
 import { checks } from './checks.ts'
 import { describeFileSystemCoverage, listGaps } from './file-systems/coverage.ts'
 import { countedFindings, describeFinding, showFindings } from './finding-lines.ts'
@@ -15,6 +18,7 @@ import {
   isSnoozed,
   type ListedFinding,
   listFindings,
+  neverRead,
   type Reading,
   type Report,
   readingsOf,
@@ -44,8 +48,11 @@ const mostLinesInFile = 1000
 const longestSubjectList = 1500
 
 export async function summarize(health: HealthStore, cluster: string, report: Report): Promise<Summary> {
-  const findings = listFindings(report)
-  const snoozes = await health.snoozes(cluster)
+  const [snoozes, { faults }] = await Promise.all([health.snoozes(cluster), health.tokens(cluster)])
+
+  // Tokens are tested far more often than a report is made, so their faults are not stored in it.
+  const ofTokens = { ...neverRead, readAtMs: report.checkedAtMs, findings: faults.map(toTokenFinding) }
+  const findings = listFindings({ ...report, ofChecks: { ...report.ofChecks, ofTokens } })
   const nowMs = health.now()
 
   return {
@@ -89,7 +96,17 @@ export async function readHealthLine(
   locale: Locale,
 ): Promise<Field & { state: State; problem?: string }> {
   const words = texts[locale.language]
-  const report = await health.report(cluster)
+  const [report, snoozes, { faults }] = await Promise.all([
+    health.report(cluster),
+    health.snoozes(cluster),
+    health.tokens(cluster),
+  ])
+
+  const fault = faults.find((one) => (snoozes[findingId(toTokenFinding(one))] ?? 0) <= health.now())
+  if (fault) {
+    const problem = fill(tokenTexts[locale.language].inStatusTitle, { kind: fault.kind })
+    return { name: words.health, value: describeTokenFault(fault, locale.language), state: 'warning', problem }
+  }
   if (!report) return { name: words.health, value: words.notChecked, state: 'info' }
 
   const summary = await summarize(health, cluster, report)

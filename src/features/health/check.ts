@@ -22,8 +22,8 @@ interface KindWords {
 export interface Kind extends Record<Language, KindWords> {
   id: string
   severity: (typeof severities)[number]
-  /** The watcher opens an incident for it, so it is not posted as a new finding too. */
-  opensIncident?: true
+  /** It has an incident or a message of its own, so it is not posted as a new finding too. */
+  isPostedElsewhere?: true
   /** One command that fixes the findings of all these subjects. */
   fixMany?(subjects: string[]): string
 }

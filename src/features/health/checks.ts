@@ -11,6 +11,7 @@ import { replication } from './checks/replication.ts'
 import { repositories } from './checks/repositories.ts'
 import { snapshots } from './checks/snapshots.ts'
 import { storage } from './checks/storage.ts'
+import { tokens } from './checks/tokens.ts'
 import { unusedDisks } from './checks/unused-disks.ts'
 import { versions } from './checks/versions.ts'
 import { visibility } from './checks/visibility.ts'
@@ -19,6 +20,7 @@ import { zfs } from './checks/zfs.ts'
 /** Findings of the same severity are shown in this order. */
 export const checks: readonly Check[] = [
   visibility,
+  tokens,
   ceph,
   zfs,
   disks,

@@ -1,9 +1,11 @@
+import type { TokenFault } from '../../cluster/access/token-faults.ts'
 import type { Locale } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Installation } from '../../engine/messaging/remote-answers.ts'
 import { openQueue, type Queue } from '../../engine/store/queues.ts'
 import { SealedHash } from '../../engine/store/sealed-hash.ts'
+import type { UnwatchedPeriod } from '../watch/unwatched.ts'
 import type { Report, Snoozes } from './report.ts'
 
 /** A health report that is posted to a channel at fixed times. A channel has at most one for each cluster. */
@@ -24,6 +26,16 @@ export interface Announced {
   lastSeenAtMsById: Record<string, number>
 }
 
+/** Which of Quorum's own tokens do not work. */
+export interface TokenState {
+  /** A fault is not posted if an incident tells of it. */
+  faults: (TokenFault & { isPosted: boolean })[]
+  /** The keys of the next cards follow from it. */
+  changeCount: number
+}
+
+const maxUnwatchedPeriods = 50
+
 export interface HealthStore {
   /** Milliseconds. In the lab it is the simulated time. */
   now(): number
@@ -31,6 +43,10 @@ export interface HealthStore {
   saveReport(cluster: string, report: Report): Promise<void>
   announced(cluster: string): Promise<Announced>
   saveAnnounced(cluster: string, announced: Announced): Promise<void>
+  tokens(cluster: string): Promise<TokenState>
+  saveTokens(cluster: string, state: TokenState): Promise<void>
+  /** The latest times in which Quorum did not watch the cluster, oldest first. */
+  unwatched(cluster: string): Promise<UnwatchedPeriod[]>
   snoozes(cluster: string): Promise<Snoozes>
   changeSnoozes(cluster: string, change: (current: Snoozes) => Snoozes): Promise<void>
   briefs(): Promise<Brief[]>
@@ -86,6 +102,26 @@ export class RedisHealthStore implements HealthStore {
 
   saveAnnounced(cluster: string, announced: Announced): Promise<void> {
     return this.#write('health-announced', cluster, announced)
+  }
+
+  async tokens(cluster: string): Promise<TokenState> {
+    return (await this.#read('health-tokens', cluster)) ?? { faults: [], changeCount: 0 }
+  }
+
+  saveTokens(cluster: string, state: TokenState): Promise<void> {
+    return this.#write('health-tokens', cluster, state)
+  }
+
+  async unwatched(cluster: string): Promise<UnwatchedPeriod[]> {
+    return (await this.#read<{ periods: UnwatchedPeriod[] }>('health-unwatched', cluster))?.periods ?? []
+  }
+
+  /** Replaces the periods that it overlaps, which are earlier states of itself. */
+  async saveUnwatched(cluster: string, period: UnwatchedPeriod): Promise<void> {
+    const others = (await this.unwatched(cluster)).filter(
+      ({ fromMs, untilMs }) => untilMs <= period.fromMs || fromMs >= period.untilMs,
+    )
+    await this.#write('health-unwatched', cluster, { periods: [...others, period].slice(-maxUnwatchedPeriods) })
   }
 
   async snoozes(cluster: string): Promise<Snoozes> {

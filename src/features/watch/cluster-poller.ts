@@ -81,7 +81,8 @@ export class ClusterPoller {
     const first = await this.#requestFastParts(time, {})
     const snapshot = isBadNews(state, first) ? await this.#confirm(first, state, time) : first
 
-    const slowAnswers = this.#slowAnswers
+    // Answers that have waited here through an unwatched time show the cluster as it was before.
+    const slowAnswers = time.followsUnwatchedTime ? {} : this.#slowAnswers
     this.#slowAnswers = {}
     if (isQuorate(snapshot) !== true || isOutside(state, snapshot)) return snapshot
 

@@ -15,6 +15,7 @@ import { newState, stateVersion, type WatchState } from './state.ts'
 import { compareStorages } from './storages.ts'
 import { reportStuckServices } from './stuck.ts'
 import { compareReplication, compareTasks } from './tasks.ts'
+import { findRestarts, markIfUnwatched, noteUnwatched } from './unwatched.ts'
 import { compareVotes } from './votes.ts'
 
 /** Clocks that differ by less than this count as equal. */
@@ -57,6 +58,7 @@ export function compareSnapshot(
   const next: WatchState = { ...before, clockSkewMs: measureClockSkew(before, snapshot) }
   const collector = new EventCollector(cluster, next, snapshot)
 
+  next.unwatched = noteUnwatched(before.unwatched, answers, collector.now)
   next.freshness = compareFreshness(before, snapshot, collector)
   if (next.freshness.state === 'fresh') {
     next.nodes = noteOutage(before, snapshot)
@@ -68,13 +70,15 @@ export function compareSnapshot(
     compareCluster(next, snapshot, collector)
   }
   next.eventCounts = collector.counts
+  next.unwatched &&= findRestarts(next.unwatched, before, snapshot, collector.now)
+  const events = collector.events.map((event) => markIfUnwatched(event, next.unwatched))
 
   const keys = Object.keys(next) as (keyof WatchState)[]
   const isUnchanged = state !== undefined && keys.every((key) => next[key] === state[key])
   return {
     state: isUnchanged ? state : { ...next, watchedMs },
     // Steps report in their own order, but a guest is recovered before its node returns.
-    events: collector.events.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
+    events: events.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
     view: describeView(next.freshness, snapshot, collector.now),
   }
 }

@@ -124,7 +124,10 @@ function reportUnseen(next: Freshness, snapshot: ClusterSnapshot, collector: Eve
   next.isUnseenReported = true
   next.flaps += 1
   next.flapSince = snapshot.watchedMs
-  collector.report('cluster.unseen', '', { cause: snapshot.refusal, since: formatLossTime(next) })
+
+  const { refusal, token } = snapshot
+  const values = refusal && token ? { token } : undefined
+  collector.report('cluster.unseen', '', { cause: refusal, since: formatLossTime(next), values })
 }
 
 /**

@@ -13,6 +13,7 @@ import { judgeListedGuest } from './open-starts.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { FaultsState, KnownGuest, PendingStop, ServiceState, WatchedGuest, WatchState } from './state.ts'
 import { findDeletedGuests, isSuccessfulStart, rememberLongTasks, StopReasons, staleListMs } from './stop-reasons.ts'
+import { awaitsFirstList } from './unwatched.ts'
 
 /** A container that reboots itself is listed as stopped for one round of pvestatd, or two. */
 const diedAfterMs = 30_000
@@ -89,10 +90,17 @@ export function compareGuestFaults(
   return isUnchanged ? faults : { ...faults, guests, unseenSince, longTasks }
 }
 
-function noteGap({ nodes }: WatchState, faults: FaultsState, { gapMs }: ClusterSnapshot, now: number): FaultsState {
-  if (gapMs <= unwatchedAfterMs) return faults
+function noteGap(
+  { nodes, unwatched }: WatchState,
+  faults: FaultsState,
+  { gapMs }: ClusterSnapshot,
+  now: number,
+): FaultsState {
+  // The snapshot that ended an unwatched time does not get here if the cluster did not answer it.
+  const seenAtMs = unwatched && awaitsFirstList(unwatched) ? unwatched.fromMs : now - gapMs
+  if (now - seenAtMs <= unwatchedAfterMs) return faults
 
-  const gapBeginnings = Object.fromEntries(Object.keys(nodes).map((name) => [name, now - gapMs]))
+  const gapBeginnings = Object.fromEntries(Object.keys(nodes).map((name) => [name, seenAtMs]))
   return { ...faults, unseenSince: { ...gapBeginnings, ...faults.unseenSince } }
 }
 

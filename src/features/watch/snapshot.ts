@@ -22,6 +22,8 @@ export interface ClusterSnapshot {
   gapMs: number
   /** The same on the clock of a simulator, which may run much faster. */
   simulatedGapMs?: number | undefined
+  /** The gap was so long that people must be told. */
+  followsUnwatchedTime?: boolean
   /** `GET /cluster/ha/status/current`. `status` is parsed only where no field has the same information. */
   ha?: readonly (Partial<HaEntry> & Pick<HaEntry, 'type' | 'node' | 'status'>)[]
   /** `GET /cluster/ha/status/manager_status`. The HA manager writes all of it at once, every 10 s. */
@@ -51,6 +53,8 @@ export interface ClusterSnapshot {
   ceph?: CephSnapshot
   /** Why Proxmox refused to answer. Absent when nodes answered, or none could be reached. */
   refusal?: 'token-refused' | 'token-forbidden' | 'certificate-refused'
+  /** The id of the token that asked. */
+  token?: string | undefined
   /** The nodes that were asked because the first answer was bad news. */
   witnesses?: readonly string[]
 }
@@ -62,7 +66,7 @@ export type ListedGuest = Partial<Guest> & Pick<Guest, 'vmid' | 'kind' | 'node' 
 export type ListedStorage = Partial<StorageOnNode> & Pick<StorageOnNode, 'storage' | 'node' | 'status'>
 
 /** When a snapshot is taken. */
-export type PollTime = Pick<ClusterSnapshot, 'at' | 'watchedMs' | 'gapMs'>
+export type PollTime = Pick<ClusterSnapshot, 'at' | 'watchedMs' | 'gapMs' | 'followsUnwatchedTime'>
 
 /** The node that answered, if the answers name it. */
 export const answeredBy = (snapshot: ClusterSnapshot): string | undefined =>

@@ -1,6 +1,7 @@
 import type { Task } from '../../proxmox/port.ts'
 import type { CephProblemState } from './ceph/compare.ts'
 import { emptyTable, type Table } from './copy-on-write.ts'
+import type { UnwatchedPeriod } from './unwatched.ts'
 
 /** Raise it when a field changes its meaning: the watcher discards stored state of another version and starts again. */
 export const stateVersion = 4
@@ -43,6 +44,8 @@ export interface WatchState {
   replication: Readonly<Record<string, ReplicationState>>
   /** By kind and item. Absent until Ceph has been seen. */
   ceph?: Readonly<Record<string, CephProblemState>>
+  /** The last time in which nobody watched. */
+  unwatched?: UnwatchedPeriod | undefined
 }
 
 /** Whether the data is current. The states are those of `ClusterView`. */

@@ -3,6 +3,7 @@ import type { Comparison } from './compare.ts'
 import type { EventLog, Lease, StoredState } from './event-log.ts'
 import type { ClusterSnapshot, PollTime } from './snapshot.ts'
 import type { WatchState } from './state.ts'
+import type { UnwatchedPeriod } from './unwatched.ts'
 
 interface WatcherOptions {
   log: EventLog<WatchState>
@@ -13,6 +14,8 @@ interface WatcherOptions {
   clock: { now(): number; steady(): number }
   poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot>
   compare(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): Comparison
+  /** Gets each new state of an unwatched time before it is stored, so again after a crash. Without it, none is followed up. */
+  onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
   onError(error: unknown): void
   /** Somebody else has written the state in Redis: the watcher starts with a new one. */
   onForged(): void
@@ -22,6 +25,8 @@ interface WatcherOptions {
 const leaseMs = 10_000
 /** The shortest time between two polls, however often the watcher is woken. */
 const shortestPollMs = 1_000
+/** A restart or a takeover delays a poll by less than this. */
+const unwatchedAfterMs = 3 * 60_000
 
 /** What is valid while this process holds the lease. */
 interface Session {
@@ -29,9 +34,13 @@ interface Session {
   stored: StoredState<WatchState>
   /** `clock.steady()` and `watchedMs` at the same moment. */
   start: { clock: number; watchedMs: number }
-  lastPollAt?: number
-  /** How long no process had watched before. */
-  unwatchedMs: number
+  hasPolled: boolean
+}
+
+/** The newest poll that any process has stored: its time on the wall clock, and on this process's monotonic one. */
+interface LastPoll {
+  at: number
+  steadyAt: number
 }
 
 /**
@@ -42,6 +51,9 @@ interface Session {
 export class Watcher {
   readonly #options: WatcherOptions
   #session: Session | undefined
+  #lastPoll: LastPoll | undefined
+  /** `clock.steady()` when `#lastPoll` was last known to be the newest. */
+  #lookedAt = Number.NEGATIVE_INFINITY
   #running: { stop: AbortController; ended: Promise<void> } | undefined
 
   constructor(options: WatcherOptions) {
@@ -81,13 +93,15 @@ export class Watcher {
   }
 
   async #pollAndStore(session: Session): Promise<void> {
-    const { log, poll, compare } = this.#options
-    const time = this.#pollTime(session)
+    const { log, poll, compare, clock, onUnwatched } = this.#options
+    const steadyAt = clock.steady()
+    const time = this.#pollTime(session, steadyAt)
     const { stored, lease } = session
 
     const snapshot = await poll(stored.state, time)
     const { state, events, view } = compare(stored.state, snapshot, stored.lastCursor)
     if (await log.isSnapshotWanted()) await log.shareSnapshot(snapshot)
+    if (state.unwatched && state.unwatched !== stored.state?.unwatched) await onUnwatched?.(state.unwatched)
 
     if (state !== stored.state || events.length > 0) {
       const datedEvents = events.map((event) => ({ ...event, seenAt: time.at }))
@@ -97,7 +111,27 @@ export class Watcher {
     }
 
     const holdsLease = await log.recordPoll(lease, { at: time.at, watchedMs: time.watchedMs, view })
-    if (!holdsLease) this.#closeSession()
+    if (!holdsLease) return this.#closeSession()
+
+    session.hasPolled = true
+    this.#lastPoll = { at: time.at, steadyAt }
+    this.#lookedAt = steadyAt
+  }
+
+  /**
+   * A wall clock that jumps ahead ends the lease and makes the last poll look old. So each poll is dated once, when it is first
+   * seen, and never before the previous look.
+   */
+  #noteLastPoll(at: number | undefined): void {
+    const { clock } = this.#options
+    const now = clock.steady()
+    if (at === undefined) {
+      this.#lastPoll = undefined
+    } else if (at !== this.#lastPoll?.at) {
+      const ageMs = Math.max(0, clock.now() - at)
+      this.#lastPoll = { at, steadyAt: Math.max(now - ageMs, this.#lookedAt) }
+    }
+    this.#lookedAt = now
   }
 
   /** Another process has taken over. The next session begins with the state that it stored. */
@@ -113,6 +147,7 @@ export class Watcher {
     const lease = await this.#acquireLease()
     if (!lease) {
       this.#closeSession()
+      this.#noteLastPoll(await this.#options.log.lastPolledAt())
       return undefined
     }
     if (this.#session?.lease.token === lease.token) return this.#session
@@ -121,20 +156,21 @@ export class Watcher {
     const [stored, last] = await Promise.all([log.loadState(), log.lastPoll()])
     if (stored.isForged) onForged()
 
-    const unwatchedMs = last === undefined ? 0 : Math.max(0, clock.now() - last.at)
+    this.#noteLastPoll(last?.at)
     // Polls without changes store no state but count as watched.
     const watchedMs = stored.state ? Math.max(stored.state.watchedMs, last?.watchedMs ?? 0) : 0
-    this.#session = { lease, stored, start: { clock: clock.steady(), watchedMs }, unwatchedMs }
+    this.#session = { lease, stored, start: { clock: clock.steady(), watchedMs }, hasPolled: false }
     return this.#session
   }
 
-  #pollTime(session: Session): PollTime {
-    const { clock, pollMs } = this.#options
-    const { start, lastPollAt, unwatchedMs } = session
-    const now = clock.steady()
-    const gapMs = lastPollAt === undefined ? Math.max(unwatchedMs, pollMs) : now - lastPollAt
-    session.lastPollAt = now
-    return { at: clock.now(), watchedMs: Math.round(start.watchedMs + now - start.clock), gapMs: Math.round(gapMs) }
+  #pollTime({ start, hasPolled }: Session, now: number): PollTime {
+    const { clock, pollMs, onUnwatched } = this.#options
+    const elapsedMs = now - (this.#lastPoll?.steadyAt ?? now)
+    const gapMs = Math.round(hasPolled ? elapsedMs : Math.max(elapsedMs, pollMs))
+
+    const time: PollTime = { at: clock.now(), watchedMs: Math.round(start.watchedMs + now - start.clock), gapMs }
+    if (onUnwatched && gapMs > pollMs + unwatchedAfterMs) time.followsUnwatchedTime = true
+    return time
   }
 
   async #pollUntil(stop: AbortSignal): Promise<void> {

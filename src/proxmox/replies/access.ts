@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { Flag, ListText, present, Text } from './parse.ts'
+import { Flag, ListText, Num, present, Text } from './parse.ts'
 
 export const PermissionsReply: z.ZodType<Record<string, Record<string, boolean>>> = z.record(
   z.string(),
@@ -51,10 +51,22 @@ export const RealmOptionsReply: z.ZodType<Record<string, string>> = z
 /** The id is `user@realm`. */
 export type ProxmoxUser = z.output<typeof UsersReply>[number]
 
+/** Seconds since the epoch, or 0 for never. */
+const Expiry = Num.default(0)
+
 export const UsersReply = z.array(
   z
-    .object({ userid: z.string(), tokens: z.array(z.object({ tokenid: z.string() })).default([]) })
-    .transform(({ userid, tokens }) => ({ id: userid, tokens: tokens.map(({ tokenid }) => tokenid) })),
+    .object({
+      userid: z.string(),
+      expire: Expiry,
+      tokens: z.array(z.object({ tokenid: z.string(), expire: Expiry })).default([]),
+    })
+    .transform(({ userid, expire, tokens }) => ({
+      id: userid,
+      tokens: tokens.map(({ tokenid }) => tokenid),
+      expirySeconds: expire,
+      expirySecondsByToken: Object.fromEntries(tokens.map((token) => [token.tokenid, token.expire])),
+    })),
 )
 
 /** What a user has registered; recovery keys alone ask for nothing at login. */

@@ -260,6 +260,14 @@ export const faults: Fault[] = [
     plant: (sim) => Object.assign(sim.nodes[1]!, acme(sim, -1)),
   },
   {
+    kind: 'token-expiring',
+    says: /quorum@pve!bot is valid only until .* `pveum user token modify quorum@pve bot --expire 0`/,
+    plant: (sim) =>
+      Object.assign(configOf(sim).access.users.get('quorum@pve')!.tokens.get('bot')!, {
+        expire: nowOf(sim) + 20 * day,
+      }),
+  },
+  {
     kind: 'authority-expiring',
     says: /authority is valid only until/,
     plant: (sim) =>

@@ -47,7 +47,8 @@ describe('findings', () => {
   })
 
   test('every kind has a planted fault', () => {
-    expect([...faults.map(({ kind }) => kind), 'ceph-warning', 'ceph-critical'].sort()).toEqual(
+    // The faults of tokens are planted in tokens.long.test.ts.
+    expect([...faults.map(({ kind }) => kind), 'ceph-warning', 'ceph-critical', 'token-failing'].sort()).toEqual(
       [...kindsById.keys()].sort(),
     )
   })

@@ -1,4 +1,4 @@
-import type { Announced, Brief, HealthStore } from '../../../src/features/health/health-store.ts'
+import type { Announced, Brief, HealthStore, TokenState } from '../../../src/features/health/health-store.ts'
 import type { Report, Snoozes } from '../../../src/features/health/report.ts'
 
 /** The health records of one cluster, for tests that run without Redis. */
@@ -6,6 +6,7 @@ export class MemoryHealth implements HealthStore {
   readonly now: () => number
   #report: Report | undefined
   #announced: Announced = { roundCount: 0, lastSeenAtMsById: {} }
+  #tokens: TokenState = { faults: [], changeCount: 0 }
   #snoozes: Snoozes = {}
   readonly #briefs = new Map<string, Brief>()
 
@@ -15,6 +16,8 @@ export class MemoryHealth implements HealthStore {
 
   report = async () => this.#report
   announced = async () => this.#announced
+  tokens = async () => this.#tokens
+  unwatched = async () => []
   snoozes = async () => this.#snoozes
   briefs = async () => [...this.#briefs.values()]
   saveBrief = async (brief: Brief) => void this.#briefs.set(brief.target, brief)
@@ -25,6 +28,9 @@ export class MemoryHealth implements HealthStore {
   }
   async saveAnnounced(_: string, announced: Announced) {
     this.#announced = announced
+  }
+  async saveTokens(_: string, state: TokenState) {
+    this.#tokens = state
   }
   async changeSnoozes(_: string, change: (current: Snoozes) => Snoozes) {
     this.#snoozes = change(this.#snoozes)

@@ -40,6 +40,7 @@ function startTeam(changes: Partial<OncallPlan> = {}) {
     clusters: { get: () => ({ resources: refuse, nodeTime: refuse }) },
     trail: new Trail(chain, new MemoryLog(chain), () => []),
     incidents: { list: async () => [] },
+    health: { unwatched: async () => [] },
     ownTokens: async () => ({ all: [] }),
     outbox: { find: async (key: string) => cards.get(key), put: async (card: Card) => cards.set(card.key, card) },
     hash: JSON.stringify,

@@ -15,6 +15,7 @@ test('the nodes of a large cluster share a fixed number of tasks, and the time b
   const services = {
     trail: { since: async () => ({ records: [], completeSinceMs: 0, hasModifiedEntries: false }) },
     incidents: { list: async () => [] },
+    health: { unwatched: async () => [] },
     ownTokens: async () => ({ all: [] }),
   }
   const context = { proxmox, services, cluster: 'main' } as unknown as RecapContext

@@ -9,7 +9,7 @@ const warning: Kind = {
   en: { says: '{causeEn}', advice: 'What to do: `/pve ceph status`' },
   es: { says: '{causeEs}', advice: 'Qué hacer: `/pve ceph status`' },
 }
-const critical: Kind = { ...warning, id: 'ceph-critical', severity: 'critical', opensIncident: true }
+const critical: Kind = { ...warning, id: 'ceph-critical', severity: 'critical', isPostedElsewhere: true }
 
 export const ceph: Check = {
   id: 'ceph',

@@ -51,28 +51,28 @@ const pinned: Kind = {
 const noManager: Kind = {
   id: 'ha-no-manager',
   severity: 'warning',
-  opensIncident: true,
+  isPostedElsewhere: true,
   en: { says: 'HA has no working manager, so it recovers nothing.', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA no tiene un gestor que funcione, así que no recupera nada.', advice: 'Detalles: `/pve ha status`' },
 }
 const deadLrm: Kind = {
   id: 'ha-dead-lrm',
   severity: 'warning',
-  opensIncident: true,
+  isPostedElsewhere: true,
   en: { says: 'HA starts nothing on {node}: its HA service does not work.', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA no inicia nada en {node}: su servicio de HA no funciona.', advice: 'Detalles: `/pve ha status`' },
 }
 const disarmed: Kind = {
   id: 'ha-disarmed',
   severity: 'warning',
-  opensIncident: true,
+  isPostedElsewhere: true,
   en: { says: 'HA is disarmed, so it recovers nothing.', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA está desarmada, así que no recupera nada.', advice: 'Detalles: `/pve ha status`' },
 }
 const inError: Kind = {
   id: 'ha-error',
   severity: 'warning',
-  opensIncident: true,
+  isPostedElsewhere: true,
   en: { says: 'HA does nothing for {count} guests in the state "error".', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA no hace nada por {count} guests en el estado «error».', advice: 'Detalles: `/pve ha status`' },
 }

@@ -9,7 +9,7 @@ const toleratedDelaySeconds = 3600
 const failed: Kind = {
   id: 'replication-failed',
   severity: 'critical',
-  opensIncident: true,
+  isPostedElsewhere: true,
   en: { says: 'Replication of {guest} to {target} fails: {error}.', button: 'Replicate' },
   es: { says: 'La replicación de {guest} a {target} falla: {error}.', button: 'Replicar' },
 }

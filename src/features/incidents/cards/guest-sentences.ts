@@ -1,9 +1,9 @@
 import { fill, type Values } from '../../../core/language.ts'
-import { formatDuration } from '../../../core/time.ts'
 import { guestsStillDown } from '../affected.ts'
+import { describeMoment, formatDowntime } from '../faults/time-ranges.ts'
 import type { Affected, Incident } from '../incidents.ts'
 import { cephOutageOf } from '../outage.ts'
-import { guestTitle, plural, type Reader, when } from './incident-lines.ts'
+import { guestTitle, plural, type Reader } from './incident-lines.ts'
 
 const maxNames = 6
 
@@ -60,13 +60,16 @@ function describeTroubles(guests: readonly Affected[], reader: Reader): string[]
 const isoMinuteLength = '2026-01-01T00:00'.length
 
 /** One sentence for each minute in which guests went down, the earliest first. */
-function describeUnreachable(guests: readonly Affected[], { openedAt }: Incident, reader: Reader): string[] {
+function describeUnreachable(guests: readonly Affected[], incident: Incident, reader: Reader): string[] {
+  const { openedAt } = incident
   const toDownMinute = ({ downSince = openedAt }: Affected): string => downSince.slice(0, isoMinuteLength)
   const minutes = [...new Set(guests.map(toDownMinute))].sort()
   return minutes.map((minute) => {
     const together = guests.filter((guest) => toDownMinute(guest) === minute)
     const [since] = together.map(({ downSince = openedAt }) => downSince).sort()
-    return aboutGuests(reader.words.incidents.unreachable, together, reader, { since: when(since!, reader) })
+    return aboutGuests(reader.words.incidents.unreachable, together, reader, {
+      since: describeMoment(since!, incident, reader),
+    })
   })
 }
 
@@ -81,14 +84,14 @@ function describeRunning(incident: Incident, reader: Reader): string[] {
   const nodes = [...new Set(running.map(({ node }) => node!))].sort()
   const nameWithDowntime = (guest: Affected): string => {
     if (guest.downSeconds === undefined) return nameOf(guest)
-    return fill(withDowntime, { guest: nameOf(guest), down: formatDuration(guest.downSeconds) })
+    return fill(withDowntime, { guest: nameOf(guest), down: formatDowntime(guest, incident) })
   }
 
   return nodes.map((node) => {
     const guests = running.filter((guest) => guest.node === node)
     const first = guests[0]!
     if (guests.length === 1 && first.downSeconds !== undefined) {
-      return fill(runningAfter, { guests: nameOf(first), node, down: formatDuration(first.downSeconds) })
+      return fill(runningAfter, { guests: nameOf(first), node, down: formatDowntime(first, incident) })
     }
     return fill(plural(runningNow, guests.length), { guests: listNames(guests.map(nameWithDowntime), reader), node })
   })

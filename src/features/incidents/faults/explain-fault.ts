@@ -36,7 +36,8 @@ export async function explainFault(
   const isOfGuest = (problem: FaultProblem): boolean => problem.fault.guest === sid && isOfKind(problem)
   const incident = incidents.find((candidate) => activeFaultsOf(candidate).some(isOfGuest))
   const recorded = incident && activeFaultsOf(incident).find(isOfGuest)
-  if (!isFrozen) return recorded && describeFault(recorded, describeFaults([recorded], reader), incident, reader)
+  if (!isFrozen)
+    return recorded && describeFault(recorded, describeFaults([recorded], incident, reader), incident, reader)
 
   // Somebody may have made room since the incident began, so the storages count as they are now.
   const config = await observe(proxmox.guestConfig(guest, options))

@@ -3,9 +3,8 @@ import { formatSize } from '../../../core/args.ts'
 import { percentOf } from '../../../core/cards/marks.ts'
 import { fill, type Values } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
-import { formatDuration } from '../../../core/time.ts'
 import { aboutGuests, joinSentences, listNames, nameOf } from '../cards/guest-sentences.ts'
-import { guestTitle, plural, type Reader, when } from '../cards/incident-lines.ts'
+import { guestTitle, plural, type Reader } from '../cards/incident-lines.ts'
 import type { IncidentOutlook } from '../cards/incident-outlook.ts'
 import type { Incident } from '../incidents.ts'
 import { msBetween } from '../timeline.ts'
@@ -19,6 +18,7 @@ import {
   isHalt,
 } from './guest-fault.ts'
 import { faultTexts } from './texts.ts'
+import { describeMoment, formatSpan } from './time-ranges.ts'
 import { escalationSeverity } from './urgency.ts'
 
 const mostCauses = 3
@@ -120,7 +120,7 @@ export function faultIncidentOutlook(incident: Incident, reader: Reader): Incide
   return {
     ...outlook,
     broken: joinSentences([
-      describeFaults(active, reader),
+      describeFaults(active, incident, reader),
       aboutGuests(faultTexts[reader.language].over, over, reader),
     ]),
     next: joinSentences([outlook.next, describeUrgency(incident, reader)]),
@@ -128,12 +128,12 @@ export function faultIncidentOutlook(incident: Incident, reader: Reader): Incide
 }
 
 /** Which guests are frozen or stopped, since when, and why. */
-export function describeFaults(faults: readonly FaultProblem[], reader: Reader): string {
+export function describeFaults(faults: readonly FaultProblem[], incident: Incident, reader: Reader): string {
   const texts = faultTexts[reader.language]
   return joinSentences([
-    describeSince(texts.frozenSince, faults.filter(isFreeze), reader),
-    describeSince(texts.haltedSince, faults.filter(isHalt), reader),
-    describeSince(texts.stoppedSince, faults.filter(isDeath), reader),
+    describeSince(texts.frozenSince, faults.filter(isFreeze), incident, reader),
+    describeSince(texts.haltedSince, faults.filter(isHalt), incident, reader),
+    describeSince(texts.stoppedSince, faults.filter(isDeath), incident, reader),
     describeCauses(faults, reader),
   ])
 }
@@ -151,11 +151,16 @@ export function faultOutlook(faults: readonly FaultProblem[], reader: Reader): O
   }
 }
 
-function describeSince(texts: readonly string[], faults: readonly FaultProblem[], reader: Reader): string {
+function describeSince(
+  texts: readonly string[],
+  faults: readonly FaultProblem[],
+  incident: Incident,
+  reader: Reader,
+): string {
   if (faults.length === 0) return ''
 
   const nodes = listNames([...new Set(faults.map(({ node }) => node!))].sort(), reader)
-  return aboutGuests(texts, guestsOf(faults), reader, { nodes, since: when(faults[0]!.at, reader) })
+  return aboutGuests(texts, guestsOf(faults), reader, { nodes, since: describeMoment(faults[0]!.at, incident, reader) })
 }
 
 /** Says why a warning pages the person on call, or why it does not. */
@@ -239,7 +244,7 @@ export function describeFaultOutcome(incident: Incident, reader: Reader): string
   const running = endedBy('guest.back')
   const times = running
     .slice(0, mostDowntimes)
-    .map(({ fault, at, over }) => `${nameOf(fault)} ${formatDuration(Math.max(0, msBetween(at, over!)) / 1000)}`)
+    .map(({ fault, at, over }) => `${nameOf(fault)} ${formatSpan(msBetween(at, over!) / 1000, { at, over }, incident)}`)
   if (running.length > times.length) times.push(fill(moreGuests, { count: running.length - times.length }))
 
   return joinSentences([

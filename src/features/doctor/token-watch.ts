@@ -1,0 +1,149 @@
+/**
+ * Tests Quorum's own API tokens, and tells the channels once when one stops working and once when it works again.
+ *
+ * Nothing else uses the acting token until somebody orders a change, which may be the shutdown in a power cut. A token may be limited
+ * to some guests or commands on purpose, so only a few privileges count here; `doctor` lists the rest.
+ */
+import { held, readTokenRights, type TokenRights, tokenIdOf } from '../../cluster/access/rights.ts'
+import { describeTokenFault, type TokenFault } from '../../cluster/access/token-faults.ts'
+import { CardStage } from '../../core/cards/outbox.ts'
+import type { DispatchServices } from '../../core/events.ts'
+import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import type { Message } from '../../core/message.ts'
+import { everyPrivilege, type Need, reads } from '../../core/needs.ts'
+import { PveError } from '../../proxmox/errors.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
+import type { Channel } from '../health/announce.ts'
+import { hasProblem, newestEvent } from '../incidents/outage.ts'
+import { grantLines, type Missing } from './grant.ts'
+
+export interface TokenWatch {
+  cluster: string
+  services: Pick<DispatchServices, 'health' | 'outbox' | 'hash' | 'catalogue' | 'power' | 'incidents'>
+  clients: Record<Kind, Proxmox>
+  channels: readonly Pick<Channel, 'target' | 'language'>[]
+  /** Passes the time before a change is tested again. While pmxcfs restarts, a node refuses good tokens for some seconds. */
+  wait(): Promise<void>
+}
+
+type Kind = TokenFault['kind']
+type Verdict = TokenFault | 'works' | 'unknown'
+
+const en = {
+  fails: 'The token "{kind}" of cluster {cluster} does not work',
+  works: 'The token "{kind}" of cluster {cluster} works again',
+}
+const titles: Bilingual<typeof en> = {
+  en,
+  es: {
+    fails: 'El token «{kind}» del clúster {cluster} no funciona',
+    works: 'El token «{kind}» del clúster {cluster} vuelve a funcionar',
+  },
+}
+
+const essentialNeeds: Record<Kind, readonly Need[]> = {
+  read: [reads.cluster, reads.guests],
+  act: [reads.guests, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+}
+
+/** Costs one request for each token that works. A cluster that does not answer changes nothing. */
+export async function checkTokens(watch: TokenWatch): Promise<'changed' | 'unchanged'> {
+  let result: 'changed' | 'unchanged' = 'unchanged'
+  for (const kind of ['act', 'read'] as const) {
+    const { faults } = await watch.services.health.tokens(watch.cluster)
+    const known = faults.find((fault) => fault.kind === kind) ?? 'works'
+    const verdict = await testToken(kind, watch)
+    if (verdict === 'unknown' || summarize(verdict) === summarize(known)) continue
+
+    await watch.wait()
+    if (summarize(await testToken(kind, watch)) !== summarize(verdict)) continue
+
+    await recordChange(kind, verdict === 'works' ? verdict : await addGrantLines(verdict, watch), watch)
+    result = 'changed'
+  }
+  return result
+}
+
+const summarize = (verdict: Verdict): string =>
+  typeof verdict === 'string' ? verdict : `${verdict.token} ${verdict.lacks?.privileges.join() ?? 'refused'}`
+
+async function testToken(kind: Kind, watch: TokenWatch): Promise<Verdict> {
+  const client = watch.clients[kind]
+  const token = tokenIdOf(client)
+  try {
+    const missing = findMissing(kind, await client.permissions(), watch)
+    const privileges = [...new Set(missing.flatMap((need) => need.privileges))].sort()
+    return privileges.length === 0 ? 'works' : { kind, token, lacks: { privileges, grantLines: [] } }
+  } catch (error) {
+    return error instanceof PveError && error.status === 401 ? { kind, token } : 'unknown'
+  }
+}
+
+/** With a UPS rule, the acting token must be able to shut down every guest and node. */
+function findMissing(
+  kind: Kind,
+  permissions: TokenRights['permissions'],
+  { services, cluster }: TokenWatch,
+): Missing[] {
+  const mustShutDown = kind === 'act' && services.power.findUpsRule(cluster) !== undefined
+  const needs = [...essentialNeeds[kind]]
+  if (mustShutDown) needs.push(...(services.catalogue.worker('cluster-shutdown')?.needs ?? []))
+
+  return needs.flatMap((need) => {
+    if ('rootOnly' in need || need.since !== undefined) return []
+
+    const privileges = need.privileges.filter((privilege) => {
+      const reach = held(permissions, need.path, privilege)
+      return mustShutDown ? reach !== 'everywhere' : reach === 'nowhere'
+    })
+    return privileges.length > 0 ? { path: need.path, privileges } : []
+  })
+}
+
+async function addGrantLines(fault: TokenFault, watch: TokenWatch): Promise<TokenFault> {
+  const { kind, lacks } = fault
+  if (!lacks) return fault
+
+  const client = watch.clients[kind]
+  const [rights, { major }] = await Promise.all([readTokenRights(client, () => undefined), client.version()])
+  if ('trouble' in rights) throw new Error(rights.raw)
+
+  const all = everyPrivilege(watch.services.catalogue, kind, major)
+  const lines = findMissing(kind, rights.permissions, watch).flatMap((missing) =>
+    grantLines(rights, missing, kind, all),
+  )
+  return { ...fault, lacks: { ...lacks, grantLines: [...new Set(lines)] } }
+}
+
+/** The cards are stored before the note of them, and their keys follow from that note, so a crash neither loses nor repeats one. */
+async function recordChange(kind: Kind, verdict: TokenFault | 'works', watch: TokenWatch): Promise<void> {
+  const { cluster, services, channels } = watch
+  const before = await services.health.tokens(cluster)
+  const wasPosted = before.faults.some((fault) => fault.kind === kind && fault.isPosted)
+  const isPosted = verdict !== 'works' && (wasPosted || !(await isToldByIncident(verdict, watch)))
+
+  for (const { target, language } of isPosted === wasPosted ? [] : channels) {
+    const key = `token-${services.hash([cluster, target, kind, before.changeCount])}`
+    const message = tokenCard(verdict, { kind, cluster }, language)
+    await services.outbox.put({ key, target, language, cluster, message, order: CardStage.final })
+  }
+
+  const faults = before.faults.filter((fault) => fault.kind !== kind)
+  if (verdict !== 'works') faults.push({ ...verdict, isPosted })
+  await services.health.saveTokens(cluster, { faults, changeCount: before.changeCount + 1 })
+}
+
+/** The watcher opens an incident when its token cannot read the cluster at all, unless it has one for silent nodes already. */
+async function isToldByIncident({ kind, lacks }: TokenFault, { services, cluster }: TokenWatch): Promise<boolean> {
+  const blindsWatcher = kind === 'read' && (!lacks || lacks.privileges.includes('Sys.Audit'))
+  if (!blindsWatcher) return false
+
+  const incidents = await services.incidents.list({ cluster, live: true, most: 50 })
+  const outage = incidents.find((incident) => hasProblem(incident, 'unseen'))
+  return !outage || newestEvent(outage, 'cluster.unseen')?.cause !== undefined
+}
+
+function tokenCard(verdict: TokenFault | 'works', about: { kind: Kind; cluster: string }, language: Language): Message {
+  if (verdict === 'works') return { title: fill(titles[language].works, about), state: 'ok' }
+  return { title: fill(titles[language].fails, about), state: 'failed', text: describeTokenFault(verdict, language) }
+}

@@ -1,0 +1,84 @@
+/** Puts a time in which Quorum was not watching into words, for its message and for `recap`. */
+import { type Bilingual, fill, type Locale } from '../../core/language.ts'
+import { commandButton, type Message } from '../../core/message.ts'
+import { formatDuration, moment } from '../../core/time.ts'
+import type { SomeNames, UnwatchedPeriod } from './unwatched.ts'
+
+const en = {
+  title: 'Quorum was not watching cluster {cluster} for {duration}',
+  period: 'Quorum was not watching from {from} to {until}.',
+  shutdown: 'Quorum itself began to shut the cluster down on {time}.',
+  unknown: 'What has restarted since is unknown: the uptimes could not be read yet.',
+  booted: 'Nodes that have restarted since: {names}.',
+  noneBooted: 'No node has restarted since.',
+  notBooted: 'Not restarted: {names}.',
+  unread: 'Unknown for {names} and the guests there: offline or not reporting.',
+  started: 'Guests that have restarted, or were started or migrated: {names}.',
+  noneStarted: 'None of the guests that were seen running has restarted.',
+  stopped: 'Ran before, and found stopped: {names}.',
+  more: '{names} and {count} more',
+  recap: 'What happened',
+}
+
+const texts: Bilingual<typeof en> = {
+  en,
+  es: {
+    title: 'Quorum no vigiló el clúster {cluster} durante {duration}',
+    period: 'Quorum no vigiló desde el {from} hasta el {until}.',
+    shutdown: 'El propio Quorum empezó a apagar el clúster el {time}.',
+    unknown: 'Se desconoce qué se reinició desde entonces: aún no se pudieron leer los tiempos activos.',
+    booted: 'Nodos que se reiniciaron desde entonces: {names}.',
+    noneBooted: 'Ningún nodo se reinició desde entonces.',
+    notBooted: 'Sin reinicio: {names}.',
+    unread: 'Se desconoce para {names} y sus guests: fuera de línea o sin datos.',
+    started: 'Guests que se reiniciaron, se iniciaron o se migraron: {names}.',
+    noneStarted: 'Ninguno de los guests vistos en ejecución se reinició.',
+    stopped: 'Estaban en ejecución y se encontraron detenidos: {names}.',
+    more: '{names} y {count} más',
+    recap: 'Qué pasó',
+  },
+}
+
+/** One sentence for the period, and one for each kind of restart. */
+export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod, locale: Locale): string[] {
+  const say = texts[locale.language]
+  const sentences = [fill(say.period, { from: moment(fromMs, locale), until: moment(untilMs, locale) })]
+  if (typeof restarts === 'string') return [...sentences, say.unknown]
+
+  const add = (template: string, { names, count = names.length }: Pick<SomeNames, 'names'> & Partial<SomeNames>) => {
+    let listed = names.join(', ')
+    if (count > names.length) listed = fill(say.more, { names: listed, count: count - names.length })
+    if (count > 0) sentences.push(fill(template, { names: listed }))
+  }
+
+  const { bootedNodes, readNodes, unreadNodes, runningCount, startedGuests, stoppedGuests } = restarts
+  const boots = bootedNodes.map(({ name, atMs }) => `${name} (${moment(atMs, locale)})`)
+  if (boots.length > 0) add(say.booted, { names: boots })
+  else if (unreadNodes.length > 0) add(say.notBooted, { names: readNodes })
+  else sentences.push(say.noneBooted)
+  add(say.unread, { names: unreadNodes })
+
+  add(say.started, startedGuests)
+  if (startedGuests.count === 0 && runningCount > 0) sentences.push(say.noneStarted)
+  add(say.stopped, stoppedGuests)
+  return sentences
+}
+
+/** @param about `shutdownAtMs` is set if a shutdown by Quorum explains the period or its restarts */
+export function unwatchedCard(
+  period: UnwatchedPeriod,
+  { cluster, shutdownAtMs }: { cluster: string; shutdownAtMs?: number | undefined },
+  locale: Locale,
+): Message {
+  const say = texts[locale.language]
+  const lines = describeUnwatched(period, locale)
+  if (shutdownAtMs !== undefined) lines.splice(1, 0, fill(say.shutdown, { time: moment(shutdownAtMs, locale) }))
+
+  const since = `${new Date(period.fromMs).toISOString().slice(0, 16)}Z`
+  return {
+    title: fill(say.title, { cluster, duration: formatDuration((period.untilMs - period.fromMs) / 1000) }),
+    state: shutdownAtMs === undefined ? 'warning' : 'info',
+    text: lines.join('\n'),
+    actions: [commandButton(`recap since:${since}`, say.recap)],
+  }
+}
