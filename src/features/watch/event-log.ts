@@ -1,4 +1,5 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { capLeaseLua } from '../../engine/store/clock-steps.ts'
 import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 import type { Seal } from '../../engine/store/seal.ts'
@@ -44,6 +45,7 @@ const checkEveryMs = 2000
 
 /** KEYS lease counter; ARGV holder ttlMs. Returns the lease's token, or '' when another process holds it. */
 const acquireScript = `
+${capLeaseLua}
 local lease = redis.call('GET', KEYS[1])
 if lease then
   if string.sub(lease, -#ARGV[1] - 1) ~= ':' .. ARGV[1] then return '' end

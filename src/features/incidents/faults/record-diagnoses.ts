@@ -43,7 +43,8 @@ async function diagnoseIncident(incident: Incident, { diagnose, readIncidents, c
 export function listUndiagnosed(incident: Incident, now: number): FaultProblem[] {
   if (incident.state === 'resolved') return []
 
-  const isFree = ({ claimedAtMs }: GuestFault): boolean => claimedAtMs === undefined || now - claimedAtMs > claimMs
+  const isFree = ({ claimedAtMs }: GuestFault): boolean =>
+    claimedAtMs === undefined || Math.abs(now - claimedAtMs) > claimMs
   return activeFaultsOf(incident).filter(({ fault }) => !fault.diagnosis && isFree(fault))
 }
 
