@@ -1,9 +1,10 @@
 import { z } from 'zod'
+import { describeTokenFault, tokenTexts } from '../src/cluster/access/token-faults.ts'
 import { type Answer, answer, defineCommand } from '../src/core/command.ts'
 import type { Language } from '../src/core/language.ts'
 import { commandButton, type Field } from '../src/core/message.ts'
 import { formatDuration, moment } from '../src/core/time.ts'
-import { describeUpsRisk, listUpsRisks } from '../src/features/power/nut/risks.ts'
+import { describeUpsRisk, findUpsRisks } from '../src/features/power/nut/risks.ts'
 import {
   describeBattery,
   describeUpsFault,
@@ -12,7 +13,7 @@ import {
 } from '../src/features/power/nut/texts.ts'
 import type { UpsRule, UpsStatus } from '../src/features/power/power.ts'
 
-/** What the UPS reports now, and what Quorum does in a power cut. It does not ask Proxmox, so it answers while the nodes are off. */
+/** What the UPS reports now, and what Quorum does in a power cut. It also answers while the nodes are off. */
 export default defineCommand({
   aliases: { es: ['sai'] },
   role: 'viewer',
@@ -82,14 +83,15 @@ export default defineCommand({
     ],
   },
   examples: [{ say: 'ups', answers: true }],
-  async plan({ cluster, services, asker, say }) {
+  async plan({ proxmox, cluster, services, asker, say }) {
     const { power } = services
     const { language } = asker
 
-    const [reading, record, { outage }] = await Promise.all([
+    const [reading, record, { outage }, { faults }] = await Promise.all([
       power.readUps(cluster),
       power.readShutdown(cluster),
       power.readUpsState(cluster),
+      services.health.tokens(cluster),
     ])
     if (reading.state === 'not-configured') {
       return answer({ title: say('none'), text: say('noneText'), actions: [commandButton('status', say('status'))] })
@@ -98,7 +100,7 @@ export default defineCommand({
     const rule = power.findUpsRule(cluster)
     const measured = record?.lastMeasured
     const status = reading.state === 'read' ? reading : undefined
-    const risks = listUpsRisks({ status, rule, lastShutdownMs: measured?.durationMs })
+    const risks = await findUpsRisks({ status, rule, record, proxmox })
 
     const wasOnBattery = outage?.status.source === 'battery'
     const hasGivenUp = outage?.stage === 'aborted' || outage?.stage === 'shutdown-failed'
@@ -107,6 +109,11 @@ export default defineCommand({
     const warnings = (status?.warnings ?? []).map((warning) => describeUpsWarning(warning, language))
     if (rule && !status) warnings.push(say(actsInSilence ? 'ruleGoesOn' : 'ruleBlind'))
     warnings.push(...risks.map((risk) => describeUpsRisk(risk, language)))
+    warnings.unshift(...faults.map((fault) => describeTokenFault(fault, language)))
+
+    const canAct = !faults.some(({ kind }) => kind === 'act')
+    let ruleText = say('ruleOff')
+    if (rule) ruleText = canAct ? say('ruleOn', formatRule(rule)) : tokenTexts[language].noShutdown
 
     const lastShutdown = measured
       ? say('measured', {
@@ -117,7 +124,7 @@ export default defineCommand({
       : say('notMeasured')
     const fields: Field[] = [
       ...warnings.map((value) => ({ name: services.words[language].say.warning, value })),
-      { name: say('rule'), value: rule ? say('ruleOn', formatRule(rule)) : say('ruleOff') },
+      { name: say('rule'), value: ruleText },
       { name: say('lastShutdown'), value: lastShutdown },
     ]
 

@@ -13,6 +13,7 @@ import { createDoctor } from '../../features/doctor/doctor.ts'
 import { type Check, type Doctor, problemsFirst, worstOf } from '../../features/doctor/port.ts'
 import { countLines, marks, nameOf, problemLines, summaryLines } from '../../features/doctor/report.ts'
 import { RightsBoard } from '../../features/doctor/rights-board.ts'
+import { ShutdownStore } from '../../features/power/shutdown-store.ts'
 import { discordPermissions } from '../bot/discord.ts'
 import { connectTimeoutMs, lookAtInstallation, network, slackCardValidator, watchCluster } from '../doctor.ts'
 import { loadCatalogue, words } from '../runtime.ts'
@@ -78,6 +79,7 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
     },
     redis: { at: redisAddress, look: () => (redisError ? Promise.reject(redisError) : lookAtRedis(redis!)) },
     clusters,
+    shutdowns: stored?.shutdowns,
     entries: settings?.config,
     chat: chatLooks(settings?.config.chat ?? {}),
     validateCards: settings && slackCardValidator(settings.config),
@@ -101,14 +103,18 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
   }
 }
 
-/** Opens what the running processes have stored: the rights that workers report, and the team that admins have added. */
-async function openStoredData(redis: Redis, key: Buffer, config: Config): Promise<{ board: RightsBoard; team: Team }> {
+/** Opens what the running processes have stored: the rights that workers report, the last shutdowns, and the team that admins have added. */
+async function openStoredData(
+  redis: Redis,
+  key: Buffer,
+  config: Config,
+): Promise<{ board: RightsBoard; shutdowns: ShutdownStore; team: Team }> {
   const { prefix } = config.redis
   const seal = new Seal(key)
   const team = new Team(config, openTeamStore({ redis, prefix, seal }))
   await team.refresh()
 
-  return { board: new RightsBoard(redis, prefix, seal), team }
+  return { board: new RightsBoard(redis, prefix, seal), shutdowns: new ShutdownStore(redis, prefix, seal), team }
 }
 
 function attempt<T>(read: () => T): T | ConfigFaults {

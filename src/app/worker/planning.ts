@@ -6,6 +6,7 @@ import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import type { JobService } from '../../engine/jobs/job-service.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import { RightsBoard } from '../../features/doctor/rights-board.ts'
+import { ShutdownStore } from '../../features/power/shutdown-store.ts'
 import type { Clusters } from '../../proxmox/port.ts'
 import { openViews } from '../clusters.ts'
 import { dispatchServices } from '../dispatch-services.ts'
@@ -35,7 +36,17 @@ export function openPlanning(
   const rootChecks = openRootChecks({ ...runtime, redis: queueRedis, now: Date.now })
   const rights = new RightsBoard(queueRedis, prefix, seal)
   const chat = { slack: 'off', discord: 'off' } as const
-  const doctor = openDoctor({ config, nodes, environment, catalogue, redis: queueRedis, board: rights, chat })
+  const shutdowns = new ShutdownStore(queueRedis, prefix, seal)
+  const doctor = openDoctor({
+    config,
+    nodes,
+    environment,
+    catalogue,
+    redis: queueRedis,
+    board: rights,
+    shutdowns,
+    chat,
+  })
 
   const services = dispatchServices({
     runtime,

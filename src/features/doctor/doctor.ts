@@ -2,13 +2,14 @@ import { setMaxListeners } from 'node:events'
 import type { Fault } from '../../config/faults.ts'
 import type { Catalogue } from '../../core/catalogue.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { observe, unobserved } from '../../core/evidence/observed.ts'
+import { bestEffort, observe, unobserved } from '../../core/evidence/observed.ts'
 import type { Language } from '../../core/language.ts'
 import { needsOf, type TokenKind } from '../../core/needs.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
 import type { RedisLook } from '../../engine/store/redis-look.ts'
 import type { CertificateLook } from '../../proxmox/http/certificate.ts'
 import type { ClusterStatus, Proxmox } from '../../proxmox/port.ts'
+import type { ShutdownStore } from '../power/shutdown-store.ts'
 import { cardChecks, type ValidateCards } from './card-checks.ts'
 import { type ChatLooks, chatChecks } from './chat-checks.ts'
 import {
@@ -26,7 +27,7 @@ import { faultChecks, type InstallationLook, installationChecks, keyFitChecks } 
 import { isRedisLocal, type Locations, locationChecks, ownServicesAt, type Site } from './location-checks.ts'
 import type { Check, Doctor } from './port.ts'
 import { redisChecks } from './redis-checks.ts'
-import { placed, type Say, speaker } from './say.ts'
+import { type Found, placed, type Say, speaker } from './say.ts'
 import { type UpsLook, upsChecks } from './ups-check.ts'
 
 export interface WatchedCluster {
@@ -48,6 +49,8 @@ export interface DoctorPorts extends Locations {
   installation(): InstallationLook | { faults: readonly Fault[] }
   redis: Locations['redis'] & { look(): Promise<RedisLook> }
   clusters: readonly WatchedCluster[]
+  /** Absent without Redis or the key. */
+  shutdowns?: ShutdownStore | undefined
   entries?: ConfiguredEntries | undefined
   chat: ChatLooks
   /** Absent without Slack. */
@@ -92,14 +95,14 @@ export function createDoctor(ports: DoctorPorts): Doctor {
   }
 }
 
-interface Examining extends Pick<DoctorPorts, 'catalogue' | 'now' | 'network'> {
+interface Examining extends Pick<DoctorPorts, 'catalogue' | 'now' | 'network' | 'shutdowns'> {
   signal: AbortSignal
   language: Language
 }
 
 async function examineCluster(
   cluster: WatchedCluster,
-  { catalogue, now, network, signal, language }: Examining,
+  { catalogue, now, network, shutdowns, signal, language }: Examining,
   say: Say,
 ): Promise<{ checks: Check[]; site: Site }> {
   const { read, name, isPinned } = cluster
@@ -110,7 +113,7 @@ async function examineCluster(
     cluster.rights('act', signal),
     cluster.rights('access', signal),
     observe(cluster.hasRoot()),
-    cluster.ups(),
+    examineUps(cluster, shutdowns, language),
     Promise.all(
       cluster.endpoints.map((endpoint) => {
         const certificate = () => cluster.certificate(endpoint)
@@ -127,7 +130,7 @@ async function examineCluster(
   if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, say))
   clusterChecks.push(readTokenCheck(readLook, say), tokenCheck('act', actLook, say))
   if (hasRoot || needsRoot(catalogue)) clusterChecks.push(rootCheck({ hasRoot }, say))
-  clusterChecks.push(...upsChecks(ups, language))
+  clusterChecks.push(...ups)
 
   const looks = { read: readLook, act: actLook, access: accessLook, root: hasRoot }
   const commands = version.isKnown
@@ -139,6 +142,19 @@ async function examineCluster(
   ]
   const nodes = await nodeAddresses(cluster, members, network)
   return { checks, site: { cluster: name, nodes, isPartial: members.length === 0 } }
+}
+
+async function examineUps(
+  cluster: WatchedCluster,
+  shutdowns: ShutdownStore | undefined,
+  language: Language,
+): Promise<Found[]> {
+  const look = await cluster.ups()
+  if (look.reading.state === 'not-configured') return []
+
+  const record =
+    shutdowns && (await bestEffort(shutdowns.readNewest(cluster.name), 'the time is then called an estimate'))
+  return upsChecks({ ...look, record, proxmox: cluster.read }, language)
 }
 
 const needsRoot = (catalogue: Catalogue): boolean =>

@@ -1,7 +1,8 @@
 import type { Language } from '../../core/language.ts'
 import { formatDuration } from '../../core/time.ts'
-import { describeUpsRisk, listUpsRisks } from '../power/nut/risks.ts'
-import { describeBattery, describeUpsFault, describeUpsSource } from '../power/nut/texts.ts'
+import type { ShutdownSources } from '../power/needed-time.ts'
+import { describeUpsRisk, findUpsRisks } from '../power/nut/risks.ts'
+import { describeBattery, describeUpsFault, describeUpsSource, describeUpsWarning } from '../power/nut/texts.ts'
 import type { UpsReading, UpsRule } from '../power/power.ts'
 import { type Found, result, speaker } from './say.ts'
 
@@ -10,8 +11,11 @@ export interface UpsLook {
   rule: UpsRule | undefined
 }
 
-/** Checks that the UPS can be read from this machine, and that it reports what the rule needs. A cluster without one has no check. */
-export function upsChecks({ reading, rule }: UpsLook, language: Language): Found[] {
+/** Checks that the UPS can be read from this machine, and that the rule fits it and the cluster. A cluster without one has no check. */
+export async function upsChecks(
+  { reading, rule, record, proxmox }: UpsLook & ShutdownSources,
+  language: Language,
+): Promise<Found[]> {
   if (reading.state === 'not-configured') return []
   if (reading.state === 'unknown') {
     const { says, hint } = describeUpsFault(reading.fault, language)
@@ -19,12 +23,16 @@ export function upsChecks({ reading, rule }: UpsLook, language: Language): Found
   }
 
   const say = speaker(language)
-  const risks = listUpsRisks({ status: reading, rule })
-  const isWell = reading.source !== 'battery' && !reading.isBatteryLow && risks.length === 0
+  const risks = await findUpsRisks({ status: reading, rule, record, proxmox })
+  const warnings = [
+    ...(reading.warnings ?? []).map((warning) => describeUpsWarning(warning, language)),
+    ...risks.map((risk) => describeUpsRisk(risk, language)),
+  ]
+  const isWell = reading.source !== 'battery' && !reading.isBatteryLow && warnings.length === 0
   const sentences = [
     describeUpsSource(reading, language),
     describeBattery(reading, language),
-    ...risks.map((risk) => describeUpsRisk(risk, language)),
+    ...warnings,
     rule ? say('upsRuleOn', { runtimeLeft: formatDuration(rule.runtimeLeftMs / 1000) }) : say('upsRuleOff'),
   ]
 

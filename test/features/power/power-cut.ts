@@ -18,6 +18,20 @@ const rule = { runtimeLeft: '24h', countdown: '1s', forceAfter: '1h', stableFor:
 const shortRuntimeSeconds = 80_000
 const fullRuntimeSeconds = 200_000
 
+interface Settings {
+  language?: Language
+  poll?: string
+  /** The entry `ups` of quorum.yaml, in place of the simulated UPS. */
+  otherUps?: object
+}
+
+interface Allowances {
+  /** A node whose guests are off may reset itself. */
+  allowsFencing?: boolean
+  /** All guests may shut down together. */
+  allowsHurry?: boolean
+}
+
 export class PowerCut {
   readonly site: TwelveGuests
   readonly before: SiteState
@@ -50,10 +64,10 @@ export class PowerCut {
   }
 
   /** The parts of quorum.yaml: the rule, the channel `general`, and ana, who is on call. */
-  buildSettings({ language = 'en', poll = '2s' }: { language?: Language; poll?: string } = {}): object {
+  buildSettings({ language = 'en', poll = '2s', otherUps }: Settings = {}): object {
     const { sim, folder } = this.#installation
     const tokens = { read: sim.readToken, act: sim.token }
-    const ups = { address: `127.0.0.1:${this.#ups.address.port}`, shutdown: rule }
+    const ups = otherUps ?? { address: `127.0.0.1:${this.#ups.address.port}`, shutdown: rule }
     return {
       clusters: [{ name: 'main', endpoints: sim.endpoints, tokens, tls: { ca: `${folder}/ca.pem` }, poll, ups }],
       channels: [{ cluster: 'main', post: ['web:general'], language }],
@@ -77,15 +91,16 @@ export class PowerCut {
     return start && ['ok', 'warning', 'failed'].includes(start.state) ? start : undefined
   }
 
-  /**
-   * What did not hold in the story that has ended with this card.
-   * @param allowsFencing a node whose guests are off may reset itself
-   */
-  async listFaults(bot: Chat, lastCard: Message, { allowsFencing = false } = {}): Promise<string[]> {
+  /** What did not hold in the story that has ended with this card. */
+  async listFaults(
+    bot: Chat,
+    lastCard: Message,
+    { allowsFencing = false, allowsHurry = false }: Allowances = {},
+  ): Promise<string[]> {
     const { site, before } = this
     const faults = [
       ...site.listKilled().map((name) => `${name} was killed`),
-      ...this.#listOrderFaults(),
+      ...this.#listOrderFaults({ allowsHurry }),
       ...this.#listCardFaults(lastCard),
       ...(await this.#listIncidents()),
     ]
@@ -94,8 +109,9 @@ export class PowerCut {
     const after = site.describe()
     if (!isDeepStrictEqual(after, before)) faults.push(`was ${JSON.stringify(before)}, is ${JSON.stringify(after)}`)
 
+    // A fast clock brings reminders, which are no new pages.
     const pages = await until(async () => {
-      const messages = await bot.messages('ana')
+      const messages = (await bot.messages('ana')).filter(({ id }) => !id.includes('.again'))
       return messages.length > 0 && messages
     }, 'the page to the person on call')
     if (pages.length > 1) faults.push(`the person on call got ${pages.length} messages`)
@@ -108,8 +124,17 @@ export class PowerCut {
     const isNothingPending = async () => (await store.readPosition('main')).pending.length === 0
     await until(isNothingPending, 'the end of all expected problems', 90_000)
 
-    const { incidents } = await store.changed(0, 100)
-    return incidents.map(({ subject, kind }) => `the channel was told of ${kind} (${subject})`)
+    const readIncidents = async () => (await store.changed(0, 100)).incidents
+    const isPowerCut = ({ kind }: { kind: string }) => kind === 'ups.on-battery'
+    const isResolved = async () => (await readIncidents()).filter(isPowerCut).every(({ state }) => state === 'resolved')
+    await until(isResolved, 'the power cut to be resolved', 90_000)
+
+    const incidents = await readIncidents()
+    const others = incidents.filter((incident) => !isPowerCut(incident))
+    const faults = others.map(({ subject, kind }) => `the channel was told of ${kind} (${subject})`)
+    const cutCount = incidents.length - others.length
+    if (cutCount !== 1) faults.push(`the power cut was ${cutCount} incidents`)
+    return faults
   }
 
   #listCardFaults(card: Message): string[] {
@@ -123,7 +148,7 @@ export class PowerCut {
   }
 
   /** Proxmox starts the guests with `onboot` by itself when their node boots, so Quorum cannot keep their order. */
-  #listOrderFaults(): string[] {
+  #listOrderFaults({ allowsHurry }: Allowances): string[] {
     const configs = [...this.#installation.sim.cluster.nodes[0]!.config.guests.values()]
     const guests = configs
       .map(({ keys }) => ({
@@ -134,7 +159,7 @@ export class PowerCut {
       .filter(({ name }) => name in this.before.running)
 
     const listNames = (groups: { name: string }[][]) => groups.map((group) => group.map(({ name }) => name))
-    const stopOrder = listNames(groupByStartOrder(guests)).toReversed()
+    const stopOrder = allowsHurry ? [] : listNames(groupByStartOrder(guests)).toReversed()
     const startOrder = listNames(groupByStartOrder(guests.filter(({ isOnboot }) => !isOnboot)))
     return [...this.#listDisorder('shut-down', stopOrder), ...this.#listDisorder('started', startOrder)]
   }

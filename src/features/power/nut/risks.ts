@@ -1,59 +1,186 @@
-/** Compares the battery, the rule and the last measured shutdown, to find what would go wrong in a power cut. */
+/**
+ * Finds what would go wrong in a power cut, for `ups` and `doctor`.
+ *
+ * Two thresholds compete. Quorum's countdown begins at `runtimeLeft`. At its own threshold the UPS reports a low battery, upon which
+ * NUT's upsmon halts its machine and has the output cut. Nobody can read from upsd how long upsmon waits before that, so the
+ * countdown and the shutdown must fit between the two: `runtimeLeft: 10m` and `battery.runtime.low: 300` leave them five minutes.
+ */
 import { type Bilingual, fill, type Language } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
+import { findNeededTime, type NeededTime, type ShutdownSources } from '../needed-time.ts'
 import type { UpsRule, UpsStatus } from '../power.ts'
-import { nodeReserveSeconds } from '../shutdown/battery.ts'
 
-export type UpsRisk =
-  | { kind: 'no-runtime' }
-  | { kind: 'countdown-at-once' }
-  | { kind: 'rule-too-late' | 'battery-too-short'; neededMs: number }
-
-interface Facts {
+interface Facts extends ShutdownSources {
   /** Absent if the UPS cannot be read. */
   status: UpsStatus | undefined
-  rule: UpsRule | undefined
-  lastShutdownMs?: number | undefined
 }
 
-export function listUpsRisks({ status, rule, lastShutdownMs }: Facts): UpsRisk[] {
-  const runtimeMs = (status?.runtimeSeconds ?? Number.POSITIVE_INFINITY) * 1000
+/** The runtime at which the UPS reports a low battery, and the variable that decides it. */
+interface Threshold {
+  variable: 'battery.runtime.low' | 'battery.charge.low'
+  value: number
+  seconds: number
+}
+
+type Remedy =
+  | { kind: 'raise-rule'; minutes: number }
+  | { kind: 'lower-thresholds'; lines: string[] }
+  | { kind: 'shorten-shutdown' }
+
+export interface UpsRisk {
+  kind: keyof typeof en.risks
+  needed?: NeededTime
+  threshold?: Threshold
+  remedy?: Remedy
+}
+
+export async function findUpsRisks(facts: Facts): Promise<UpsRisk[]> {
+  const { status, rule } = facts
+  const runtimeSeconds = status?.runtimeSeconds ?? Number.POSITIVE_INFINITY
   const risks: UpsRisk[] = []
 
   if (rule && status && status.runtimeSeconds === undefined) risks.push({ kind: 'no-runtime' })
-  if (rule && status?.source === 'mains' && runtimeMs <= rule.runtimeLeftMs) risks.push({ kind: 'countdown-at-once' })
-  if (lastShutdownMs === undefined) return risks
+  const isBelowRule = rule !== undefined && runtimeSeconds * 1000 <= rule.runtimeLeftMs
+  if (isBelowRule && status?.source === 'mains') risks.push({ kind: 'countdown-at-once' })
 
-  const neededMs = lastShutdownMs + nodeReserveSeconds * 1000
-  if (neededMs >= runtimeMs) risks.push({ kind: 'battery-too-short', neededMs })
-  if (rule && rule.countdownMs + neededMs >= rule.runtimeLeftMs) {
-    risks.push({ kind: 'rule-too-late', neededMs: rule.countdownMs + neededMs })
-  }
+  const needed = await findNeededTime(facts)
+  if (!needed) return risks
+
+  if (needed.basis === 'guests-unknown') risks.push({ kind: 'guests-unknown' })
+  if (needed.seconds >= runtimeSeconds) risks.push({ kind: 'battery-too-short', needed })
+  if (rule) risks.push(...listRuleRisks(facts, rule, needed))
   return risks
 }
 
-const texts: Bilingual<Record<UpsRisk['kind'], string>> = {
-  en: {
+function listRuleRisks(facts: Facts, rule: UpsRule, shutdown: NeededTime): UpsRisk[] {
+  const needed = { ...shutdown, seconds: shutdown.seconds + rule.countdownMs / 1000 }
+  const ruleSeconds = rule.runtimeLeftMs / 1000
+  const spareSeconds = ruleSeconds - needed.seconds
+  const earlyThresholds = listThresholds(facts).filter(({ seconds }) => seconds > spareSeconds)
+  const [threshold] = earlyThresholds
+  const remedy = chooseRemedy(facts.status, { neededSeconds: needed.seconds, spareSeconds, earlyThresholds })
+
+  if (threshold && threshold.seconds >= ruleSeconds) return [{ kind: 'threshold-first', needed, threshold, remedy }]
+  if (spareSeconds <= 0) return [{ kind: 'rule-too-late', needed, remedy }]
+  return threshold ? [{ kind: 'threshold-in-shutdown', needed, threshold, remedy }] : []
+}
+
+/** The one that a draining battery reaches first comes first. */
+function listThresholds({ status, record }: Facts): Threshold[] {
+  if (status?.runtimeSeconds === undefined) return []
+
+  const { lowRuntimeSeconds, lowChargePercent } = status.thresholds ?? {}
+  const thresholds: Threshold[] = []
+  if (lowRuntimeSeconds) {
+    thresholds.push({ variable: 'battery.runtime.low', value: lowRuntimeSeconds, seconds: lowRuntimeSeconds })
+  }
+
+  // Without the load of the cluster, a percent lasts much longer than it will in the next power cut.
+  const isUnloaded = record?.phase === 'down' || record?.phase === 'stopping'
+  const fullSeconds = findFullRuntimeSeconds(status)
+  if (lowChargePercent && fullSeconds && !isUnloaded) {
+    const seconds = Math.round((fullSeconds * lowChargePercent) / 100)
+    thresholds.push({ variable: 'battery.charge.low', value: lowChargePercent, seconds })
+  }
+  return thresholds.sort((a, b) => b.seconds - a.seconds)
+}
+
+function findFullRuntimeSeconds({ runtimeSeconds, chargePercent }: UpsStatus): number | undefined {
+  return runtimeSeconds && chargePercent ? (runtimeSeconds * 100) / chargePercent : undefined
+}
+
+interface Shortfall {
+  neededSeconds: number
+  /** The runtime that is left when the nodes are off. */
+  spareSeconds: number
+  earlyThresholds: readonly Threshold[]
+}
+
+/** NUT's own machine needs this long to halt, so no lower threshold is suggested. */
+const lowestThresholdSeconds = 120
+
+/** An earlier rule is preferred, since it keeps the reserve of the UPS. A full battery must last longer than the rule. */
+function chooseRemedy(status: UpsStatus | undefined, shortfall: Shortfall): Remedy {
+  const { neededSeconds, spareSeconds, earlyThresholds } = shortfall
+  const fullSeconds = status && (findFullRuntimeSeconds(status) ?? status.runtimeSeconds)
+  const minutes = Math.floor((neededSeconds + (earlyThresholds[0]?.seconds ?? 0)) / 60) + 1
+  if (fullSeconds === undefined || minutes * 60 < fullSeconds) return { kind: 'raise-rule', minutes }
+
+  const lowSeconds = Math.min(spareSeconds, fullSeconds - neededSeconds)
+  if (lowSeconds < lowestThresholdSeconds) return { kind: 'shorten-shutdown' }
+
+  const toLine = ({ variable, value, seconds }: Threshold): string =>
+    `override.${variable} = ${Math.floor((value * lowSeconds) / seconds)}`
+  return { kind: 'lower-thresholds', lines: ['ignorelb', ...earlyThresholds.map(toLine)] }
+}
+
+const en = {
+  risks: {
     'no-runtime':
-      'Without a runtime, the countdown begins only when the UPS reports a low battery. That can be too late for the shutdown.',
+      'Without a runtime, the countdown begins only when the UPS reports a low battery. That can be too late for the shutdown. Check `FINALDELAY` in upsmon.conf and `override.battery.charge.low` in ups.conf: see docs/guide/nut.md.',
     'countdown-at-once':
       'The battery now lasts no longer than runtimeLeft, so any power cut begins the countdown at once.',
+    'guests-unknown':
+      'The guests could not be read from Proxmox, so it is unknown whether the rule leaves them enough time.',
     'battery-too-short':
       'A shutdown needs about {needed} until the nodes are off, and the battery would not last that long now.',
-    'rule-too-late': 'The countdown and a shutdown need about {needed} together. Set a longer runtimeLeft than that.',
+    'rule-too-late':
+      'The countdown and a shutdown need about {needed} together, and runtimeLeft is too short for that.',
+    'threshold-first':
+      "The UPS reports a low battery with about {low} left ({variable} is {value}), before the rule begins. NUT's upsmon can then cut the power. The countdown and a shutdown need about {needed} before that.",
+    'threshold-in-shutdown':
+      "The UPS reports a low battery with about {low} left ({variable} is {value}), before the shutdown would end. NUT's upsmon can then cut the power. The countdown and a shutdown need about {needed} before that.",
   },
-  es: {
-    'no-runtime':
-      'Sin ese dato, la cuenta regresiva empieza solo cuando el UPS avisa que la batería está baja. Puede ser tarde para el apagado.',
-    'countdown-at-once':
-      'Ahora la batería no dura más que runtimeLeft, así que cualquier corte inicia de inmediato la cuenta regresiva.',
-    'battery-too-short':
-      'Un apagado necesita cerca de {needed} hasta que los nodos se apagan, y ahora la batería no duraría tanto.',
-    'rule-too-late': 'La cuenta regresiva y un apagado necesitan cerca de {needed}. Pon un runtimeLeft mayor que eso.',
+  estimate: 'That is an estimate: no shutdown of the cluster at this size has been measured.',
+  remedies: {
+    'raise-rule': 'Set `runtimeLeft: {minutes}m` in quorum.yaml.',
+    'lower-thresholds': 'Set these lines in ups.conf: {lines}.',
+    'shorten-shutdown':
+      'The battery is too small for a runtimeLeft that is long enough. Shorten `countdown` or `forceAfter` in quorum.yaml, or take load off the UPS.',
   },
 }
 
-export function describeUpsRisk(risk: UpsRisk, language: Language): string {
-  const template = texts[language][risk.kind]
-  return 'neededMs' in risk ? fill(template, { needed: formatDuration(risk.neededMs / 1000) }) : template
+const texts: Bilingual<typeof en> = {
+  en,
+  es: {
+    risks: {
+      'no-runtime':
+        'Sin ese dato, la cuenta regresiva empieza solo cuando el UPS avisa que la batería está baja. Puede ser tarde para el apagado. Revisa `FINALDELAY` en upsmon.conf y `override.battery.charge.low` en ups.conf: consulta docs/es/nut.md.',
+      'countdown-at-once':
+        'Ahora la batería no dura más que runtimeLeft, así que cualquier corte inicia de inmediato la cuenta regresiva.',
+      'guests-unknown':
+        'No se pudieron leer los guests de Proxmox, así que se desconoce si la regla les deja tiempo suficiente.',
+      'battery-too-short':
+        'Un apagado necesita cerca de {needed} hasta que los nodos se apagan, y ahora la batería no duraría tanto.',
+      'rule-too-late':
+        'La cuenta regresiva y un apagado necesitan cerca de {needed}, y runtimeLeft no alcanza para eso.',
+      'threshold-first':
+        'El UPS avisa de batería baja cuando quedan cerca de {low} ({variable} es {value}), antes de que empiece la regla. Entonces upsmon, de NUT, puede cortar la energía. La cuenta regresiva y un apagado necesitan cerca de {needed} antes de eso.',
+      'threshold-in-shutdown':
+        'El UPS avisa de batería baja cuando quedan cerca de {low} ({variable} es {value}), antes de que termine el apagado. Entonces upsmon, de NUT, puede cortar la energía. La cuenta regresiva y un apagado necesitan cerca de {needed} antes de eso.',
+    },
+    estimate: 'Es una estimación: no se ha medido ningún apagado del clúster con este tamaño.',
+    remedies: {
+      'raise-rule': 'Pon `runtimeLeft: {minutes}m` en quorum.yaml.',
+      'lower-thresholds': 'Pon estas líneas en ups.conf: {lines}.',
+      'shorten-shutdown':
+        'La batería es muy pequeña para un runtimeLeft suficiente. Acorta `countdown` o `forceAfter` en quorum.yaml, o quítale carga al UPS.',
+    },
+  },
+}
+
+export function describeUpsRisk({ kind, needed, threshold, remedy }: UpsRisk, language: Language): string {
+  const { risks, estimate } = texts[language]
+  const times = { needed: formatDuration(needed?.seconds ?? 0), low: formatDuration(threshold?.seconds ?? 0) }
+
+  const sentences = [fill(risks[kind], { ...threshold, ...times })]
+  if (needed && needed.basis !== 'measured') sentences.push(estimate)
+  if (remedy) sentences.push(describeRemedy(remedy, language))
+  return sentences.join(' ')
+}
+
+function describeRemedy(remedy: Remedy, language: Language): string {
+  const template = texts[language].remedies[remedy.kind]
+  if (remedy.kind !== 'lower-thresholds') return fill(template, remedy)
+  return fill(template, { lines: remedy.lines.map((line) => `\`${line}\``).join(', ') })
 }

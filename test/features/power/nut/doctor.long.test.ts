@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { upsChecks } from '../../../../src/features/doctor/ups-check.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { examine, findCheck, sim, useCluster } from '../../doctor/fixture.ts'
+import { makeShutdownRecord } from '../shutdown-records.ts'
 
 useCluster()
 
@@ -17,6 +18,10 @@ test('doctor reads the UPS of quorum.yaml, and says whether the rule is on', asy
     found:
       'The UPS is on mains power. The battery is at 100 % and lasts about 30 min. The automatic shutdown is on, at 10 min of battery left.',
   })
+  expect(await checkUps({ shutdown: { runtimeLeft: '200s' } })).toMatchObject({
+    verdict: 'warn',
+    found: expect.stringMatching(/an estimate.* Set `runtimeLeft: \d+m` in quorum.yaml/),
+  })
   expect(await checkUps({ name: 'rack' })).toMatchObject({
     verdict: 'fail',
     next: [expect.stringContaining('ups.name')],
@@ -26,12 +31,13 @@ test('doctor reads the UPS of quorum.yaml, and says whether the rule is on', asy
   expect(await checkUps({})).toMatchObject({ verdict: 'warn', found: expect.stringMatching(/on battery.* is off\.$/) })
 })
 
-test('a UPS without a runtime is a warning only if the rule needs one', () => {
+test('a UPS without a runtime is a warning only if the rule needs one', async () => {
   const reading = { state: 'read', source: 'mains', isBatteryLow: false } as const
   const rule = { runtimeLeftMs: 600_000, countdownMs: 60_000, forceAfterMs: 120_000, stableForMs: 300_000 }
+  const look = { reading, proxmox: undefined, record: makeShutdownRecord(0) }
 
-  expect(upsChecks({ reading, rule }, 'en')).toMatchObject([{ verdict: 'warn' }])
-  expect(upsChecks({ reading, rule: undefined }, 'en')).toMatchObject([{ verdict: 'pass' }])
+  expect(await upsChecks({ ...look, rule }, 'en')).toMatchObject([{ verdict: 'warn' }])
+  expect(await upsChecks({ ...look, rule: undefined }, 'en')).toMatchObject([{ verdict: 'pass' }])
 })
 
 test('a cluster without a UPS has no check of one', async () => {

@@ -34,7 +34,7 @@ test.concurrent("a forced shutdown by NUT's primary is read while the mains are 
   await nut.forceShutdown()
 
   expect(await nut.ask('GET VAR ups ups.status')).toBe('VAR ups ups.status "FSD OL"\n')
-  expect(await readNutUps(nut)).toMatchObject({ source: 'battery', isBatteryLow: true, isForcedShutdown: true })
+  expect(await readNutUps(nut)).toMatchObject({ source: 'mains', warnings: [{ kind: 'forced-flag' }] })
 })
 
 test.concurrent('a hung driver, a dead driver and a dead server are unknown, also after a low battery', async (context) => {

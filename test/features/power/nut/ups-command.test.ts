@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { Message } from '../../../../src/core/message.ts'
-import type { ShutdownPhase, ShutdownRecord } from '../../../../src/features/power/shutdown-record.ts'
+import type { ShutdownPhase } from '../../../../src/features/power/shutdown-record.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
+import { makeShutdownRecord } from '../shutdown-records.ts'
 import { PowerFailure } from '../ups/power-failure.ts'
 
 const rule = { runtimeLeftMs: 600_000, countdownMs: 60_000, forceAfterMs: 120_000, stableForMs: 300_000 }
@@ -29,7 +30,7 @@ beforeEach(() => {
 
 function recordShutdown(phase: ShutdownPhase, durationMs: number): void {
   const lastMeasured = { durationMs, guestCount: 12, endedAtMs: Date.UTC(2026, 2, 3) }
-  harness.power.shutdowns.set('main', { phase, lastMeasured } as ShutdownRecord)
+  harness.power.shutdowns.set('main', makeShutdownRecord(0, { phase, lastMeasured }))
 }
 
 const listValues = ({ fields = [] }: Message, name: string) =>
@@ -70,6 +71,14 @@ test('a shutdown that takes longer than the battery and the rule allow is a warn
     expect.stringContaining('A shutdown needs about 10 min 30 s'),
     expect.stringContaining('need about 11 min 30 s together'),
   ])
+})
+
+test('a threshold of the UPS that comes before the rule is a warning with the line to change', async () => {
+  harness.power.ups = { ...onMains, thresholds: { lowRuntimeSeconds: 900 } }
+  const card = await harness.say('sai', 'viewer', 'es')
+
+  expect(card.state).toBe('warning')
+  expect(card.fields![0]!.value).toMatch(/antes de que empiece la regla.*estimación.*`runtimeLeft: 20m`/)
 })
 
 test('a forced shutdown is not called a power cut or a low battery', async () => {
