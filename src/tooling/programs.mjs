@@ -37,8 +37,14 @@ const programs = {
   // Debian's package comes with MODE=none, so installing it starts no server and no driver.
   nut: {
     names: ['dummy-ups'],
-    otherwise: "NUT's upsd and dummy-ups, against which reading a UPS is tested",
-    packages: { 'apt-get': ['nut-server'], dnf: ['nut'], apk: ['nut'], pacman: ['nut'], brew: ['nut'] },
+    otherwise: "NUT's upsd, upsmon and dummy-ups, against which a power cut is tested",
+    packages: {
+      'apt-get': ['nut-server', 'nut-client'],
+      dnf: ['nut', 'nut-client'],
+      apk: ['nut'],
+      pacman: ['nut'],
+      brew: ['nut'],
+    },
   },
 }
 

@@ -1,52 +1,137 @@
-/** The mains fail and return, with a real bot and a real worker. Nobody types a change. */
+/** The mains fail and return, with a real bot, a real worker, and NUT as the guide configures it. Nobody types a change. */
 import { type TestContext, test } from 'vitest'
+import { parse } from 'yaml'
 import type { Language } from '../../../src/core/language.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
-import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { readGuideFile } from '../../fixtures/nut-guide.ts'
+import { RealNut } from '../../fixtures/real-nut.ts'
+import { RealUpsmon } from '../../fixtures/real-upsmon.ts'
+import { type Chat, realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { PowerCut } from './power-cut.ts'
+
+type Version = NonNullable<SimOptions['pve']>
+type Variables = Record<string, string>
 
 const prefix = 'cut'
 const speed = 15
-const jobEndsWithinMs = 150_000
-const timeout = 400_000
+/** At this speed a worker can stall for 20 s, and the guide's `forceAfter` has not passed. */
+const shutdownSpeed = 5
+const jobEndsWithinMs = 240_000
+const timeout = 600_000
 
-async function openStory(pve: NonNullable<SimOptions['pve']>, language: Language, { onTestFinished }: TestContext) {
+async function openSite(pve: Version, { onTestFinished }: TestContext) {
   const installation = await TestInstallation.start({ pve, speed: 0 })
   onTestFinished(() => installation.close())
   const cut = await PowerCut.prepare(installation, prefix)
   onTestFinished(() => cut.close())
 
-  const settings = cut.buildSettings({ language, poll: '500ms' })
-  const bot = await installation.bot(prefix, settings)
-  await installation.worker(prefix, settings, [], realTakeover)
-  const { cluster } = installation.sim
-  cluster.clock.setSpeed(speed)
-
-  const awaitLastCard = () => until(() => cut.findLastCard(bot), 'the end of the start', jobEndsWithinMs)
-  return { cut, bot, cluster, awaitLastCard }
+  const awaitLastCard = (bot: Chat) => until(() => cut.findLastCard(bot), 'the end of the start', jobEndsWithinMs)
+  return { installation, cut, cluster: installation.sim.cluster, awaitLastCard }
 }
 
-const stories = [
-  { pve: '9.2', language: 'en', status: 'status', reason: 'its UPS was on battery', button: 'Start the cluster' },
-  { pve: '8.4', language: 'es', status: 'estado', reason: 'su UPS funcionaba con', button: 'Encender el clúster' },
-] as const
+/** Starts what runs on the machine outside the cluster, with the UPS on mains power. */
+async function bootMachine(
+  { installation, cut }: { installation: TestInstallation; cut: PowerCut },
+  { language, fullBattery }: Story,
+  { onTestFinished }: TestContext,
+) {
+  const nut = await RealNut.start({ configuration: 'guide', variables: { ...fullBattery, 'ups.status': 'OL' } })
+  onTestFinished(() => nut.close())
+  const upsmon = await RealUpsmon.start(nut)
+  onTestFinished(() => upsmon.close())
+
+  const { ups } = parse(readGuideFile('quorum.yaml')).clusters[0]
+  const otherUps = { ...ups, address: `${nut.address.host}:${nut.address.port}` }
+  const settings = cut.buildSettings({ language, poll: '500ms', otherUps })
+  const bot = await installation.botProcess(prefix, settings)
+  const worker = await installation.worker(prefix, settings, [], realTakeover)
+
+  const kill = () => Promise.all([bot.kill9(), worker.kill9(), upsmon.close(), nut.close()])
+  return { nut, upsmon, bot, kill }
+}
+
+interface Story {
+  cause: string
+  pve: Version
+  language: Language
+  fullBattery: Variables
+  firstToAct: 'quorum' | 'upsmon'
+  begin(machine: { nut: RealNut; upsmon: RealUpsmon }, cut: PowerCut): Promise<void>
+}
+
+const withRuntime = { 'battery.charge': '100', 'battery.runtime': '1800' }
+/** The driver adds LB, because of the guide's threshold. */
+const lowBattery = { 'battery.charge': '24', 'ups.status': 'OB' }
+
+const stories: Story[] = [
+  {
+    cause: 'the runtime reaches the rule',
+    pve: '8.4',
+    language: 'es',
+    fullBattery: withRuntime,
+    firstToAct: 'quorum',
+    begin: ({ nut }) => nut.set({ 'battery.charge': '49', 'battery.runtime': '880', 'ups.status': 'OB' }),
+  },
+  {
+    cause: 'a UPS without a runtime reports a low battery',
+    pve: '9.2',
+    language: 'en',
+    fullBattery: { 'battery.charge': '100' },
+    firstToAct: 'upsmon',
+    begin: ({ nut }) => nut.set(lowBattery),
+  },
+  {
+    cause: 'somebody runs upsmon -c fsd',
+    pve: '9.2',
+    language: 'en',
+    fullBattery: withRuntime,
+    firstToAct: 'upsmon',
+    async begin({ nut, upsmon }, cut) {
+      // An FSD in the worker's first reading is no order. A stored warning shows that it has read the UPS before.
+      await nut.set({ 'ups.status': 'OL RB' })
+      await until(async () => (await cut.readUpsState()).alerts, 'a reading of the worker')
+      await nut.set({ 'ups.status': 'OL' })
+      await upsmon.forceShutdown()
+    },
+  },
+]
+
+const answers = {
+  en: { status: 'status', reason: 'its UPS was on battery', button: 'Start the cluster' },
+  es: { status: 'estado', reason: 'su UPS funcionaba con', button: 'Encender el clúster' },
+}
 
 test.concurrent.for(stories)(
-  'on $pve, in $language: the cluster goes down on battery and comes back as it was',
+  '$cause, on $pve: the cluster is off before upsmon halts, and comes back as it was',
   { timeout },
-  async ({ pve, language, status, reason, button }, context) => {
+  async (story, context) => {
     const { expect } = context
-    const { cut, bot, awaitLastCard } = await openStory(pve, language, context)
+    const site = await openSite(story.pve, context)
+    const { cut, cluster } = site
+    const machine = await bootMachine(site, story, context)
+    const { nut, upsmon, bot } = machine
+    cluster.clock.setSpeed(shutdownSpeed)
 
-    cut.cutMains()
-    await until(cut.isClusterOff, 'all nodes to be off', jobEndsWithinMs)
+    await story.begin(machine, cut)
+    await until(() => cut.isClusterOff() || upsmon.hasHalted(), 'all nodes to be off', jobEndsWithinMs)
+    expect(upsmon.hasHalted()).toBe(false)
+    expect((await nut.ask('GET VAR ups ups.status')).includes('FSD')).toBe(story.firstToAct === 'upsmon')
+
+    const { status, reason, button } = answers[story.language]
     await bot.say('ana', status, 'questions')
     const { message } = await bot.card(({ error }) => error !== undefined, 'the answer to status', 'questions')
     expect(message.error).toMatchObject({ code: 'proxmox-unreachable', says: expect.stringContaining(reason) })
     expect(message.actions?.map(({ label }) => label)).toEqual([button])
 
-    cut.restoreMains()
-    expect(await cut.listFaults(bot, await awaitLastCard())).toEqual([])
+    if (story.firstToAct === 'quorum') await nut.set(lowBattery)
+    await upsmon.skipFinalDelay()
+    expect(upsmon.hasPowerDownFlag()).toBe(true)
+    await machine.kill()
+
+    cluster.clock.setSpeed(speed)
+    const rebooted = await bootMachine(site, story, context)
+    const lastCard = await site.awaitLastCard(rebooted.bot)
+    expect(await cut.listFaults(rebooted.bot, lastCard, { allowsHurry: story.firstToAct === 'upsmon' })).toEqual([])
     expect(cut.stoppedNodes.toSorted()).toEqual(['pve1', 'pve2', 'pve3'])
   },
 )
@@ -55,13 +140,17 @@ test.concurrent('the mains return while the guests stop: no node goes off, and a
   timeout,
 }, async (context) => {
   const { expect } = context
-  const { cut, bot, cluster, awaitLastCard } = await openStory('9.2', 'en', context)
+  const { installation, cut, cluster, awaitLastCard } = await openSite('9.2', context)
+  const settings = cut.buildSettings({ poll: '500ms' })
+  const bot = await installation.bot(prefix, settings)
+  await installation.worker(prefix, settings, [], realTakeover)
+  cluster.clock.setSpeed(speed)
   cluster.listeners.add((event) => {
     if (event.kind === 'guest' && event.change === 'shut-down') cut.restoreMains()
   })
 
   cut.cutMains()
-  expect(await cut.listFaults(bot, await awaitLastCard())).toEqual([])
+  expect(await cut.listFaults(bot, await awaitLastCard(bot))).toEqual([])
   expect(cut.site.listNames('shut-down')).not.toEqual([])
   expect(cut.stoppedNodes).toEqual([])
 })
