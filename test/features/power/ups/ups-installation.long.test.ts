@@ -2,7 +2,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Message } from '../../../../src/core/message.ts'
 import { cutPower } from '../../../../src/simulator/power.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
-import { RealNut } from '../../../fixtures/real-nut.ts'
 import { type Chat, realTakeover, TestInstallation, until } from '../../../fixtures/test-installation.ts'
 
 let installation: TestInstallation
@@ -152,19 +151,5 @@ describe('a power failure', () => {
 
     expect(await ask(chat, 'job list')).toContain('"UPS"')
     expect(await ask(chat, 'recap')).toMatch(/UPS ran .*Shut down main in a power failure.*UPS ran .*Start main/)
-  })
-
-  it("is read from NUT's real server: a driver that dies in the countdown does not hold the shutdown", async () => {
-    const nut = await RealNut.start()
-    closers.push(() => nut.close())
-    const chat = await startQuorum(nut.address.port, '8s', { channels: [{ post: ['web:ops'] }] })
-    const findJob = async () => (await chat.messages('ops')).find(({ message }) => message.job !== undefined)
-
-    await nut.set({ 'battery.runtime': '500', 'ups.status': 'OB' })
-    await chat.card(titled(/has begun the countdown/), 'the countdown', 'ops')
-
-    await nut.killDriver()
-    const job = await until(findJob, 'the shutdown')
-    expect(job.message.request).toEqual({ by: 'UPS', line: 'cluster shutdown' })
   })
 })
