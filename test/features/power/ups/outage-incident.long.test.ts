@@ -100,7 +100,9 @@ describe('the incident of a power cut', () => {
   })
 
   it('notifies after 30 s without a rule, in a maintenance window, and with a policy of channels only', async () => {
-    const { reads, pages, power, windows } = await openSite({ policy: { critical: [{ notify: ['channel'] }] } })
+    const { reads, pages, power, windows } = await openSite({
+      policy: { critical: [{ after: '0s', notify: ['channel'] }] },
+    })
     power.rule = undefined
     windows.push({ id: 'w', cluster: 'main', from: 0, until: Infinity, by: 'web:ana' })
 

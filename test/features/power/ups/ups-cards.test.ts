@@ -65,7 +65,7 @@ describe('the messages about a UPS', () => {
     const failure = new PowerFailure().reads('critical', 10)
     expect(listButtons(failure)).toEqual(['cancel'])
 
-    expect(listButtons(failure.reads('stale', 20))).toEqual(['cancel'])
+    expect(listButtons(failure.reads('stale', 22))).toEqual(['cancel'])
     expect(buildCards(failure.state)[0]?.message.text).toMatch(/^The UPS no longer answers/)
   })
 
