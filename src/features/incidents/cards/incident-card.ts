@@ -7,6 +7,7 @@ import { guestsStillDown } from '../affected.ts'
 import { cephTitle, describeDegradedTime, isCephIncident } from '../ceph-card.ts'
 import { offerFailback } from '../failback/displaced-guests.ts'
 import { describeFaultOutcome, faultIncidentTitle, isFaultIncident, listFaultEvidence } from '../faults/fault-card.ts'
+import { describeUnseenBeginning, formatDowntime, formatSpan } from '../faults/time-ranges.ts'
 import { type Affected, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
 import { cephOutageOf, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { readPowerCutCard } from '../power-cut.ts'
@@ -165,7 +166,7 @@ export function formatProblemDuration({ timeline, problems }: Incident, problemK
     const since = timeline.find(({ event }) => event?.kind === kind && event.at === at)?.event?.since
     totalMs += Date.parse(over) - Date.parse(since ?? at)
   }
-  return formatDuration(totalMs / 1000)
+  return formatSpan(totalMs / 1000, { at: periods[0]!.at, over: periods.at(-1)!.over }, { timeline })
 }
 
 function countGuests(guests: readonly Affected[], { words }: Reader): string {
@@ -193,6 +194,9 @@ function openText(incident: Incident, { broken }: IncidentOutlook, reader: Reade
   const sentences: (string | undefined)[] = []
   if (staleSince) sentences.push(fill(texts.stale, { since: when(staleSince, reader) }))
   sentences.push(broken, causeText(explainedEvent(incident), reader))
+
+  const namesBeginning = broken.includes(when(incident.openedAt, reader))
+  if (!namesBeginning) sentences.push(describeUnseenBeginning(incident, reader))
 
   const unpredicted = timeline.find(({ event }) => event?.beyond)?.event?.beyond
   if (unpredicted) sentences.push(fill(texts.beyond[unpredicted.why], unpredicted))
@@ -223,15 +227,15 @@ function resolvedText(incident: Incident, reader: Reader): string {
   return sentences.filter(Boolean).join(' ')
 }
 
-function describeDowntimes({ affected }: Incident, { words }: Reader): string {
-  const longestFirst = affected
+function describeDowntimes(incident: Incident, { words }: Reader): string {
+  const longestFirst = incident.affected
     .filter(({ state, downSeconds }) => state === 'running' && downSeconds !== undefined)
     .toSorted((a, b) => b.downSeconds! - a.downSeconds!)
   if (longestFirst.length === 0) return ''
 
   const parts = longestFirst
     .slice(0, mostDowntimes)
-    .map((guest) => `${nameOf(guest)} ${formatDuration(guest.downSeconds!)}`)
+    .map((guest) => `${nameOf(guest)} ${formatDowntime(guest, incident)}`)
   const omittedCount = longestFirst.length - parts.length
   if (omittedCount > 0) parts.push(fill(words.incidents.moreGuests, { count: omittedCount }))
   return fill(words.incidents.downtimes, { guests: parts.join(', ') })

@@ -1,4 +1,5 @@
 /** Writes the outlook on the card of an open incident: what is broken, what happens next, and what people should do. */
+import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
 import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook } from '../../../cluster/ha/prediction/outlook.ts'
 import { fill } from '../../../core/language.ts'
@@ -150,7 +151,11 @@ function unseenOutlook(incident: Incident, reader: Reader): IncidentOutlook {
   const { advice, refusals, outage } = reader.words.incidents
   const { next, action } = advice['cluster.unseen']
 
-  const cause = newestEvent(incident, 'cluster.unseen')?.cause ?? ''
+  const { cause = '', values } = newestEvent(incident, 'cluster.unseen') ?? {}
+  if (cause === 'token-refused' && values?.token !== undefined) {
+    return { broken: '', next, action: describeTokenRepair(String(values.token), reader.language), commands: [] }
+  }
+
   const refusal = (refusals as Record<string, string>)[cause]
   if (refusal !== undefined) return { broken: '', next, action: refusal, commands: [] }
 
