@@ -10,10 +10,10 @@ import { forPeople, type Message } from '../core/message.ts'
 import type { Membership } from '../core/roles.ts'
 import { spellMessage } from '../core/spanish/spell-message.ts'
 import { type Carrier, startDelivery } from '../engine/messaging/delivery.ts'
+import { HeldMessages } from '../engine/messaging/held-messages.ts'
 import { Inbox, startInbox } from '../engine/messaging/inbox.ts'
 import type { StoredCard } from '../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../engine/messaging/preferences.ts'
-import { ready } from '../engine/store/redis.ts'
 import type { Lesson } from '../features/course/lesson.ts'
 import { RightsBoard } from '../features/doctor/rights-board.ts'
 import { probeCarrier } from '../features/incidents/oncall/heartbeat.ts'
@@ -38,7 +38,9 @@ import { openDrillSchedules } from './drills.ts'
 import { openIncidents } from './incidents.ts'
 import { watchForLostRecords } from './lost-records.ts'
 import { createMembership } from './membership.ts'
-import { openJobService, openRuntime } from './runtime.ts'
+import { connectRuntime, openJobService } from './runtime.ts'
+import { StoreAlarm } from './store-alarm/store-alarm.ts'
+import { deliverToChats } from './store-alarm/to-chats.ts'
 import { openEventLog, watchMetrics } from './watch.ts'
 
 export interface Running {
@@ -80,11 +82,14 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const closers: (() => unknown)[] = []
 
   const membership = createMembership(options.membership)
-  const runtime = await openRuntime({ ...options, membership, name: 'bot' })
+  const runtime = await connectRuntime({ ...options, membership, name: 'bot' })
   const { queueRedis, requestRedis, prefix, seal, access, catalogue, log } = runtime
   closers.push(() => runtime.close())
-  // The chats connect only when Redis can store what people write.
-  await ready(requestRedis)
+
+  const held = new HeldMessages()
+  const alarm = new StoreAlarm(runtime, { ...options, role: 'bot', listDeliveries: deliverToChats(runtime, held) })
+  // The chats connect only when Redis answers.
+  await alarm.startAndLoadStore()
 
   // Stored messages are handled as soon as the inbox starts, and their authors may have roles by Slack or Discord
   // groups.
@@ -188,6 +193,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
     incidents,
     ends,
     deliver,
+    held,
     lab,
     registry,
     classKeys,
@@ -211,7 +217,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const metrics = async () =>
     (await Promise.all([jobs.queue.exportPrometheusMetrics(), watchMetrics(logs, Date.now)])).join('\n')
 
-  const loops = monitorLoops(runtime, posts)
+  const loops = monitorLoops(runtime, posts, alarm)
   closers.push(loops.stop)
   const http = await openHttpServer({ runtime, loops, incidents, slack, discord, logs, metrics })
   closers.push(http.close)
@@ -223,6 +229,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
     ...http.urls,
     registry,
     async close() {
+      alarm.stop()
       for (const close of closers.reverse()) await Promise.resolve(close()).catch(() => {})
     },
   }

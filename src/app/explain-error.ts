@@ -1,5 +1,6 @@
 import type { Config } from '../config.ts'
 import { Refused, Unavailable } from '../core/errors.ts'
+import { findWriteRefusal } from '../engine/store/write-probe.ts'
 import { explain } from '../proxmox/explain.ts'
 
 /** Turns an error of Proxmox or Redis into one that says what to do. Undefined means a bug in Quorum. */
@@ -22,4 +23,5 @@ const isRedisUnavailable = (error: unknown): boolean =>
   (/Connection is closed|enableOfflineQueue|ECONNREFUSED|max retries per request|Command timed out/i.test(
     error.message,
   ) ||
-    /^(?:LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|OOM|MISCONF|NOREPLICAS|TRYAGAIN) /.test(error.message))
+    findWriteRefusal(error.message) !== undefined ||
+    /^(?:LOADING|CLUSTERDOWN|TRYAGAIN) /.test(error.message))

@@ -2,7 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type Logger, pino } from 'pino'
+import type { Logger } from 'pino'
 import { Team } from '../cluster/access/team.ts'
 import type { Config, Environment } from '../config.ts'
 import { Catalogue } from '../core/catalogue.ts'
@@ -29,24 +29,12 @@ import { type Audit, openAudit, reportBadSignatures } from './audit.ts'
 import { listClusterChannels } from './cluster-channels.ts'
 import { openNodes } from './clusters.ts'
 import type { LabLanguage } from './lab-language.ts'
-import { readableLogLine } from './log-lines.ts'
+import { openLog } from './log.ts'
 import { migrateStore, UnreadableRecords } from './store.ts'
 import { openTeamStore, withTeam } from './team.ts'
 
 /** Every text in both languages. */
 export const words = { en, es }
-
-/** JSON lines on stdout, or readable ones if that is a terminal. Known secret fields are removed, also from errors. */
-export function openLog(environment: Environment, name: string): Logger {
-  const options = {
-    name,
-    level: environment.logLevel,
-    redact: { paths: ['*.secret', '*.password', '*.token', '*.authorization', '*.cookie'], censor: '[secret]' },
-    serializers: { err: pino.stdSerializers.err },
-  }
-  if (!process.stdout.isTTY) return pino(options)
-  return pino(options, { write: (json) => void process.stdout.write(readableLogLine(json)) })
-}
 
 let catalogueOfProcess: Promise<Catalogue> | undefined
 
@@ -124,7 +112,7 @@ export interface Runtime {
   close(): Promise<void>
 }
 
-interface RuntimeOptions {
+export interface RuntimeOptions {
   config: Config
   environment: Environment
   key: Buffer
@@ -133,12 +121,25 @@ interface RuntimeOptions {
   labTime?: (() => number) | undefined
 }
 
+/** A runtime whose store is loaded, for a process that needs no alarm while it waits for Redis. */
 export async function openRuntime(options: RuntimeOptions & { name: string }): Promise<Runtime> {
+  const runtime = await connectRuntime(options)
+  try {
+    await loadStore(runtime, options)
+  } catch (error) {
+    await runtime.close()
+    throw error
+  }
+  return runtime
+}
+
+/** Does not wait for Redis. Nothing may read the stored data before `loadStore`. */
+export async function connectRuntime(options: RuntimeOptions & { name: string }): Promise<Runtime> {
   const { environment } = options
   const log = openLog(environment, options.name)
   if (!environment.redis) throw new Error('REDIS_URL is not set')
 
-  const onError = logOnce(log)
+  const onError = logRedisError(log)
   const address = environment.redis
   const queueRedis = connect(address, 'queue', onError)
   const requestRedis = connect(address, 'request', onError)
@@ -149,24 +150,23 @@ export async function openRuntime(options: RuntimeOptions & { name: string }): P
   }
 
   const catalogue = await loadCatalogue()
-  const runtime = createRuntime(options, { log, catalogue, queueRedis, requestRedis, subscriber, disconnect })
-  const { prefix } = runtime
+  return createRuntime(options, { log, catalogue, queueRedis, requestRedis, subscriber, disconnect })
+}
 
-  try {
-    // Each lab begins with an empty store of its own.
-    if (!options.labTime) await migrateStore(runtime, { key: options.key, dataDir: environment.dataDir })
-    // This read waits for Redis, so that no stored job is refused because its requester's role is not known yet.
-    runtime.team.use(await openTeamStore({ ...runtime, redis: queueRedis }).read())
-  } catch (error) {
-    await runtime.close()
-    throw error
-  }
+/** Waits for Redis, migrates its data and reads the team. @throws StoreRefused */
+export async function loadStore(runtime: Runtime, { labTime, key, environment }: RuntimeOptions): Promise<void> {
+  const { queueRedis, subscriber, prefix, log } = runtime
+  const onError = logRedisError(log)
+
+  // Each lab begins with an empty store of its own.
+  if (!labTime) await migrateStore(runtime, { key, dataDir: environment.dataDir })
+  // This read waits for Redis, so that no stored job is refused because its requester's role is not known yet.
+  runtime.team.use(await openTeamStore({ ...runtime, redis: queueRedis }).read())
 
   // A restart of Redis is dated by the first call after it.
   queueRedis.on('ready', () => readLossTime(queueRedis, prefix).catch(onError))
   await readLossTime(queueRedis, prefix).catch(onError)
   showPresence(subscriber, prefix)
-  return runtime
 }
 
 /** A runtime on connections that are open already. The labs of students share them with their bot. */
@@ -236,14 +236,8 @@ export function createRuntime(
   return runtime
 }
 
-/** Logs an error of Redis once, not again at each reconnect, until another error occurs. */
-function logOnce(log: Logger): (error: Error) => void {
-  let last = ''
-  return (error) => {
-    if (error.message === last) return
-    last = error.message
-    log.warn({ error: error.message }, 'Redis')
-  }
+function logRedisError(log: Logger): (error: Error) => void {
+  return (error) => log.warn({ error: error.message }, 'Redis')
 }
 
 export function openJobService(runtime: Runtime, clusters: { get(name: string): Proxmox }): JobService {

@@ -24,7 +24,9 @@ import { openIncidents } from './incidents.ts'
 import { watchForLostRecords } from './lost-records.ts'
 import { createMembership } from './membership.ts'
 import { startOncall } from './oncall.ts'
-import { openJobService, openRuntime, openSecrets, type Runtime, words } from './runtime.ts'
+import { connectRuntime, openJobService, openSecrets, type Runtime, words } from './runtime.ts'
+import { StoreAlarm } from './store-alarm/store-alarm.ts'
+import { deliverToPhones } from './store-alarm/to-phones.ts'
 import { startWatchers } from './watch.ts'
 import { openAccess } from './worker/access.ts'
 import { waitForClosing } from './worker/closing.ts'
@@ -58,7 +60,11 @@ export async function startWorker(
   options: WorkerOptions & { key: Buffer; membership: Membership; labTime?: () => number },
 ): Promise<{ close(): Promise<void> }> {
   const membership = createMembership(options.membership)
-  const runtime = await openRuntime({ ...options, membership, name: 'worker' })
+  const runtime = await connectRuntime({ ...options, membership, name: 'worker' })
+  const alarm = new StoreAlarm(runtime, { ...options, role: 'worker', listDeliveries: deliverToPhones(runtime) })
+  await alarm.startAndLoadStore()
+  await alarm.waitUntilWritable()
+
   const lab = options.lab === true
   const queues = queueAccess(runtime)
 
@@ -80,6 +86,7 @@ export async function startWorker(
   const stopHandovers = startHandovers(runtime, worker.services, openIncidents(runtime, lab).posts)
 
   const closeAll = async (): Promise<void> => {
+    alarm.stop()
     stopHealthChecks()
     stopHandovers()
     stopAudit()

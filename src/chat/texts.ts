@@ -2,7 +2,8 @@ import { type Bilingual, type Language, spoken } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 
 const en = {
-  notStored: 'Redis does not answer: nothing was done. Try again in half a minute.',
+  notStored:
+    'Redis does not answer or cannot store anything: nothing was done. Try again in half a minute. If it is urgent, use Proxmox directly.',
   tooLate: 'Slack did not open the form in time. Press the button again.',
   otherServer: 'Quorum takes no commands in this server.',
   lacksPermissions:
@@ -50,7 +51,8 @@ const en = {
 const words: Bilingual<typeof en> = {
   en,
   es: {
-    notStored: 'Redis no responde: no se hizo nada. Inténtalo de nuevo en medio minuto.',
+    notStored:
+      'Redis no responde o no puede guardar nada: no se hizo nada. Inténtalo de nuevo en medio minuto. Si es urgente, usa Proxmox directamente.',
     tooLate: 'Slack no abrió el formulario a tiempo. Presiona el botón otra vez.',
     otherServer: 'Quorum no recibe órdenes en este servidor.',
     lacksPermissions:

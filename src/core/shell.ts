@@ -13,7 +13,7 @@ export const shellLine = (parts: TemplateStringsArray, ...values: (string | numb
 
 /** The programs that next steps suggest. None of them is also a command in the chat. */
 const shellProgram =
-  /^(?:pve(?:sh|sm|um|cm|am|node|ceph)|qm|pct|ha-manager|vzdump|ssh|nc|ping|ls|rm|curl|showmount|smbclient|iscsiadm|zfs|zpool|lvs|pvs|vgs|systemctl|journalctl) /
+  /^(?:pve(?:sh|sm|um|cm|am|node|ceph)|qm|pct|ha-manager|vzdump|ssh|nc|ping|ls|rm|curl|showmount|smbclient|iscsiadm|zfs|zpool|lvs|pvs|vgs|systemctl|journalctl|xargs) /
 
 export const isShellLine = (text: string): boolean => shellProgram.test(text)
 

@@ -3,17 +3,18 @@ import { repeat } from '../../core/repeat.ts'
 import type { Post } from '../../features/incidents/cards/post-incident.ts'
 import { LoopMonitor } from '../loop-health.ts'
 import type { Runtime } from '../runtime.ts'
+import type { StoreAlarm } from '../store-alarm/store-alarm.ts'
 import { openEventLog } from '../watch.ts'
 
 const checkEveryMs = 2000
 
 export interface LoopHealth {
-  /** For `/readyz`: `{ 'watcher:main': false }` for each loop that fails. */
+  /** For `/readyz`: `{ 'watcher:main': false }` for each loop that fails, and `store` while nothing can be stored. */
   failingParts(): Record<string, false>
   stop(): void
 }
 
-export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Post[]): LoopHealth {
+export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Post[], alarm: StoreAlarm): LoopHealth {
   const { queueRedis: redis, prefix, outbox, log } = runtime
   const stop = new AbortController()
 
@@ -30,7 +31,11 @@ export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Pos
       lastPolledAt: () => events.lastPolledAt(),
     })
 
-    void repeat(() => monitor.check(), {
+    // While Redis takes no writes, no worker can store a poll. The alarm reports that with its real cause.
+    const check = async (): Promise<void> => {
+      if (alarm.outageState === 'none') await monitor.check()
+    }
+    void repeat(check, {
       everyMs: checkEveryMs,
       signal: stop.signal,
       onError: (error) => log.warn({ cluster, error: error.message }, 'the health of the watcher could not be checked'),
@@ -42,6 +47,7 @@ export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Pos
   return {
     failingParts() {
       const parts: Record<string, false> = {}
+      if (alarm.outageState === 'announced') parts.store = false
       for (const { cluster, monitor } of monitors) {
         for (const loop of monitor.failing) parts[`${loop}:${cluster}`] = false
       }

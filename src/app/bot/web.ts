@@ -8,10 +8,12 @@ import { spoken } from '../../core/language.ts'
 import { limitToPools } from '../../core/orders/rights.ts'
 import { complete } from '../../core/parsing/complete.ts'
 import type { OwnLists } from '../../core/parsing/completion-values.ts'
+import { repeat } from '../../core/repeat.ts'
 import { holds } from '../../core/roles.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import { ChannelLog } from '../../engine/messaging/channel-log.ts'
 import type { Carrier } from '../../engine/messaging/delivery.ts'
+import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import { CardStore } from '../../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
@@ -25,6 +27,8 @@ import { type Runtime, words } from '../runtime.ts'
 import { describeChannels, type Readers, withCompletionCache } from './channels.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
 
+const storeHeldEveryMs = 1000
+
 /** Serves the web chat and delivers cards there. Undefined if it is not configured. */
 export async function openWeb(parts: {
   config: Config
@@ -37,6 +41,7 @@ export async function openWeb(parts: {
   incidents: Incidents
   ends: AuditedJobEnds
   deliver: (carrier: Carrier) => void
+  held: HeldMessages
   lab: boolean
   registry: Registry | undefined
   classKeys: ClassKeys | undefined
@@ -45,11 +50,23 @@ export async function openWeb(parts: {
   const at = config.chat.web?.listen
   if (!at) return undefined
   const { queueRedis, subscriber, prefix, seal, now } = runtime
-  parts.deliver(webCarrier(new ChannelLog(queueRedis, subscriber, prefix, seal, now)))
+  const channels = new ChannelLog(queueRedis, subscriber, prefix, seal, now, parts.held)
+  parts.deliver(webCarrier(channels))
   const server = await listenFrom(openChat(parts), at, { tryNext: parts.lab })
   const url = `http://${at.host}:${server.port}`
   runtime.log.info({ url }, 'web chat')
-  return { url, close: server.close }
+
+  // The held messages themselves report that Redis refuses them.
+  const closing = new AbortController()
+  void repeat(() => channels.storeHeld(), { everyMs: storeHeldEveryMs, signal: closing.signal, onError: () => {} })
+
+  return {
+    url,
+    close(): Promise<void> {
+      closing.abort()
+      return server.close()
+    },
+  }
 }
 
 /** Other hosts learn of used links and ended sessions from the audit trail, through `ends`. */
@@ -85,16 +102,18 @@ function portsOf({
   inbox,
   incidents,
   ends,
+  held,
 }: Parameters<typeof openWeb>[0]): WebPorts {
   const { requestRedis, subscriber, prefix, seal, access } = runtime
   // HTTP requests must fail at once while Redis does not answer, so they use `requestRedis`.
-  const channels = new ChannelLog(requestRedis, subscriber, prefix, seal, runtime.now)
+  const channels = new ChannelLog(requestRedis, subscriber, prefix, seal, runtime.now, held)
   const cards = new CardStore(requestRedis, prefix, seal)
   const { clusterOf } = describeChannels(config)
   const overviews = new ClusterOverviews({ clusters: readers, access, clusterOf, now: Date.now })
   return {
     inbox,
     channels,
+    listHeld: (channel) => held.list().filter((message) => message.channel === channel),
     listChannels: async () => withConfigured(config, await channels.list()),
     mayRead: async (identity, channel) => {
       const target = `web:${channel}`

@@ -47,6 +47,26 @@ const makeRequest = fetch as unknown as RESTOptions['makeRequest']
 /** This client retries by itself and waits for rate limits. */
 const createRestClient = (access: Access) => new REST(restOptions(access)).setToken(access.token.reveal())
 
+/** This client neither retries nor waits: a post whose answer is lost may have succeeded, and the delivery of cards looks for it. */
+const createCardClient = (access: Omit<Access, 'guilds'>): REST =>
+  new REST({ ...restOptions(access), makeRequest, retries: 0, rejectOnRateLimit: () => true }).setToken(
+    access.token.reveal(),
+  )
+
+/** Posts cards that answer no interaction and belong to no thread. Only those would need the application's id or a stored card. */
+export function openCarrierWithoutGateway(
+  options: Omit<Access, 'guilds'> & { catalogue: Catalogue; errors: DeliveryErrors; lookOf: LookOf },
+): DiscordCarrier {
+  return new DiscordCarrier({
+    ...options,
+    rest: createCardClient(options),
+    syntax: new SlashSyntax(options.catalogue),
+    tokens: new InteractionTokens(Date.now),
+    applicationId: '',
+    card: async () => undefined,
+  })
+}
+
 /** Who has which role in the servers. Works without a gateway connection, so before the first event. */
 export const discordMembership = (options: Access & Pick<MembershipOptions, 'now' | 'log'>): DiscordMembership =>
   new DiscordMembership({ ...options, rest: createRestClient(options) })
@@ -79,11 +99,7 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
   const applicationId = await ready
   log.info({ servers: client.guilds.cache.size }, 'Discord is connected')
 
-  // This client neither retries nor waits: a post whose answer is lost may have succeeded, and the delivery of cards looks for it.
-  const rest = new REST({ ...restOptions(options), makeRequest, retries: 0, rejectOnRateLimit: () => true }).setToken(
-    token.reveal(),
-  )
-
+  const rest = createCardClient(options)
   return {
     carrier: (errors, lookOf) =>
       new DiscordCarrier({ rest, applicationId, tokens, errors, card, lookOf, syntax, findRequester }),

@@ -1,5 +1,7 @@
 import type { Hono } from 'hono'
 import { streamSSE } from 'hono/streaming'
+import { bestEffort } from '../../core/evidence/observed.ts'
+import type { ListedMessage } from '../../core/message.ts'
 import { ApiFault } from './api-fault.ts'
 import { readQuery, requests } from './requests.ts'
 import { requireSession, type SessionPorts, type Signed } from './session.ts'
@@ -14,6 +16,8 @@ interface StreamPorts extends SessionPorts, ReadPorts {
     /** Calls `changed` whenever the channel may have something new. Returns a function that ends that. */
     listen(channel: string, changed: () => void): () => void
   }
+  /** The messages about a failure of Redis, which are not stored yet. */
+  listHeld?(channel: string): ListedMessage[]
 }
 
 /** The messages of a channel and their edits as server-sent events. The event id is the `seq` from which it can go on. */
@@ -29,6 +33,17 @@ export function streamRoute(app: Hono<Signed>, ports: StreamPorts): void {
       if (ports.signIn === 'link') await requireSession(c, ports)
       return readVisible(c.get('session')?.identity, channel, seq, ports)
     }
+    // Without Redis no session can be checked. A stream that is open already still gets the messages that say why.
+    const readHeld = (seq: number) => {
+      const unseen = ports.listHeld?.(channel).filter((message) => message.seq > seq) ?? []
+      if (unseen.length === 0) return undefined
+
+      const onlyHeld = { ...ports, channels: { after: async () => unseen } }
+      return bestEffort(
+        readVisible(c.get('session')?.identity, channel, seq, onlyHeld),
+        'they need a role in the channel',
+      )
+    }
     // This only checks that the person may read. Once the stream is open, an error could not be answered.
     await read(Number.MAX_SAFE_INTEGER)
 
@@ -43,7 +58,9 @@ export function streamRoute(app: Hono<Signed>, ports: StreamPorts): void {
         const woken = new Promise<void>((resolve) => {
           wake = resolve
         })
-        const changed = await read(seq).catch((error: unknown) => (error instanceof ApiFault ? 'ended' : undefined))
+        const changed = await read(seq).catch((error: unknown) =>
+          error instanceof ApiFault ? ('ended' as const) : readHeld(seq),
+        )
         if (changed === 'ended') break
         for (const message of changed?.messages ?? []) {
           await stream.writeSSE({ id: String(message.seq), event: 'message', data: JSON.stringify(message) })

@@ -1,8 +1,10 @@
+import { bestEffort } from '../../core/evidence/observed.ts'
 import type { ListedMessage, Message } from '../../core/message.ts'
 import { lossKey, lossTimeLua } from '../store/data-loss.ts'
 import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'
+import { HeldMessages } from './held-messages.ts'
 
 const maxMessages = 2000
 /** With more channels than this, the one that was quiet for longest is forgotten. */
@@ -12,12 +14,12 @@ const keepForSeconds = 90 * 24 * 3600
 
 /**
  * Stores a message or its new state. Does nothing if the state has not changed. After a loss of data the numbers go on
- * from its time, because readers have seen higher ones than Redis remembers.
- * KEYS counter order bodies revisions times channels loss; ARGV id body keep now channel signedNow keepForSeconds
+ * from its time, because readers have seen higher ones than Redis remembers. The same goes for `lowestSeq`, after held messages.
+ * KEYS counter order bodies revisions times channels loss; ARGV id body keep now channel signedNow keepForSeconds lowestSeq
  */
 const writeScript = `${lossTimeLua}
-if redis.call('HGET', KEYS[3], ARGV[1]) == ARGV[2] then return 0 end
-local seq = math.max(redis.call('INCR', KEYS[1]), readLossTime(KEYS[7]))
+if ARGV[8] == '0' and redis.call('HGET', KEYS[3], ARGV[1]) == ARGV[2] then return 0 end
+local seq = math.max(redis.call('INCR', KEYS[1]), readLossTime(KEYS[7]), tonumber(ARGV[8]))
 redis.call('SET', KEYS[1], string.format('%.0f', seq))
 redis.call('HSET', KEYS[3], ARGV[1], ARGV[2])
 redis.call('HINCRBY', KEYS[4], ARGV[1], 1)
@@ -65,10 +67,19 @@ export class ChannelLog {
   readonly #seal: Seal
   readonly #track: TrackRecord
   readonly #now: () => number
+  readonly #held: HeldMessages
   readonly #listeners = new Map<string, Set<() => void>>()
 
   /** @param subscriber a connection of its own: Redis takes no other commands on one that listens */
-  constructor(redis: Redis, subscriber: Redis, prefix: string, seal: Seal, now: () => number) {
+  constructor(
+    redis: Redis,
+    subscriber: Redis,
+    prefix: string,
+    seal: Seal,
+    now: () => number,
+    held = new HeldMessages(),
+  ) {
+    this.#held = held
     this.#now = now
     this.#seal = seal
     this.#track = seal.monitor.register('web-channel', (channel) => this.#readRevision(channel))
@@ -77,9 +88,11 @@ export class ChannelLog {
     this.#prefix = prefix
 
     this.#subscriber.subscribe(`${prefix}:chan`).catch(() => {})
-    this.#subscriber.on('message', (_channel: string, name: string) => {
+    const notify = (name: string): void => {
       for (const listener of this.#listeners.get(name) ?? []) listener()
-    })
+    }
+    this.#subscriber.on('message', (_channel: string, name: string) => notify(name))
+    held.on('added', notify)
     // Notices are lost while the connection is down.
     this.#subscriber.on('ready', () => {
       for (const listeners of this.#listeners.values()) for (const listener of listeners) listener()
@@ -104,16 +117,16 @@ export class ChannelLog {
   async write(
     channel: string,
     entry: { id: string; author: string; threadId?: string; onlyTo?: string; message: Message },
+    now: number = this.#now(),
   ): Promise<void> {
     const { counter, order, bodies, revisions, times } = this.#keys(channel)
     const { id, ...body } = entry
-    const now = this.#now()
     const signedBody = this.#seal.wrap('message', `${channel}/${id}`, body)
     // A private message does not change the time that the list of channels shows.
     const signedNow = entry.onlyTo === undefined ? this.#seal.wrap('channel', channel, now) : ''
 
     const keys = [counter, order, bodies, revisions, times, this.#channels, lossKey(this.#prefix)]
-    const args = [id, signedBody, maxMessages, now, channel, signedNow, keepForSeconds]
+    const args = [id, signedBody, maxMessages, now, channel, signedNow, keepForSeconds, this.#held.lowestFreeSeq]
     const seq = await this.#redis.eval(writeScript, keys.length, ...keys, ...args)
     const isUnchanged = seq === 0
     if (isUnchanged) return
@@ -121,6 +134,14 @@ export class ChannelLog {
     this.#track(channel, { revision: Number(seq) })
     await this.#redis.publish(`${this.#prefix}:chan`, channel)
     if ((await this.#redis.hlen(this.#channels)) > maxChannels) await this.#forgetOldest()
+  }
+
+  /** Moves the held messages to Redis. Rejects while it takes no writes. */
+  async storeHeld(): Promise<void> {
+    for (const { channel, id, author, message, at } of this.#held.list()) {
+      await this.write(channel, { id, author, message }, Date.parse(at))
+      this.#held.delete(id)
+    }
   }
 
   async #forgetOldest(): Promise<void> {
@@ -158,6 +179,15 @@ export class ChannelLog {
 
   /** The messages that have changed after `seq`, each once in its newest state, oldest change first. */
   async after(channel: string, seq: number, most = maxMessages): Promise<ListedMessage[]> {
+    const held = this.#held.list().filter((message) => message.channel === channel)
+    if (held.length === 0) return this.#readStored(channel, seq, most)
+
+    const stored = await bestEffort(this.#readStored(channel, seq, most), 'the held messages say that Redis fails', [])
+    const unstored = held.filter((message) => message.seq > seq && !stored.some(({ id }) => id === message.id))
+    return [...stored, ...unstored].sort((a, b) => a.seq - b.seq)
+  }
+
+  async #readStored(channel: string, seq: number, most: number): Promise<ListedMessage[]> {
     const { order, bodies, revisions, times } = this.#keys(channel)
     const flat = (await this.#redis.eval(readScript, 4, order, bodies, revisions, times, seq, most)) as string[]
 

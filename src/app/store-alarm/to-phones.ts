@@ -1,0 +1,66 @@
+/** A worker's part of the alarm: ntfy, Pushover and the external pager. The bot has none of their secrets. */
+import type { Config } from '../../config.ts'
+import type { Message } from '../../core/message.ts'
+import { type PagerEvent, pagerClient } from '../../features/incidents/oncall/pagerduty.ts'
+import { publishToNtfy } from '../../features/incidents/oncall/push/ntfy.ts'
+import type { PushMessage } from '../../features/incidents/oncall/push/push.ts'
+import { Pushover } from '../../features/incidents/oncall/push/pushover.ts'
+import { loadPushContacts } from '../contacts.ts'
+import type { Runtime } from '../runtime.ts'
+import type { Announcement, Delivery, ListDeliveries } from './announcer.ts'
+
+export function deliverToPhones({ config }: Runtime): ListDeliveries {
+  const contactsOf = loadPushContacts(config)
+  const application = config.oncall.pushover
+  const pushover = application?.token && new Pushover({ url: application.url, token: application.token })
+
+  return (announcement) => {
+    const { id, isAlert, isStandby, cluster, ended, contacts } = announcement
+    // Nobody can look up whether the first worker has sent it. In a power cut, twice is better than never.
+    const isAboutPower = cluster !== undefined
+    if (isStandby && !isAboutPower) return []
+
+    const deliveries = listPagerDeliveries(announcement, config)
+    for (const { person, language } of contacts) {
+      const { ntfy, pushoverUser } = contactsOf(person)
+      const push: PushMessage = {
+        id,
+        severity: isAlert ? 'critical' : 'info',
+        ...toPlain(announcement.messageIn(language)),
+      }
+
+      if (ntfy) deliveries.push({ to: 'ntfy', send: () => publishToNtfy(ntfy, push) })
+      if (!pushover || !pushoverUser) continue
+
+      deliveries.push({ to: 'pushover', send: () => pushover.send(pushoverUser, push) })
+      for (const alert of ended) deliveries.push({ to: 'pushover', send: () => pushover.stopRinging(alert.id) })
+    }
+    return deliveries
+  }
+}
+
+/** The shell lines stay in the chat: a push would cut them off. */
+const toPlain = ({ title, text = '' }: Message): Pick<PushMessage, 'title' | 'text'> => ({
+  title,
+  text: text.replaceAll('`', ''),
+})
+
+/** The alarm counts as critical, so the pager is told if the policy for critical incidents uses it. */
+function listPagerDeliveries(announcement: Announcement, { oncall: { pager, policy } }: Config): Delivery[] {
+  const isInPolicy = policy.critical.some(({ notify }) => notify.includes('pager'))
+  if (!pager?.key || !isInPolicy) return []
+
+  const send = pagerClient({ url: pager.url, key: pager.key })
+  const { title, text } = toPlain(announcement.messageIn('en'))
+  const event: Omit<PagerEvent, 'dedupKey'> = {
+    action: announcement.isAlert ? 'trigger' : 'resolve',
+    summary: `${title}. ${text.replaceAll('\n', ' ')}`,
+    source: announcement.cluster ?? 'quorum',
+    severity: 'critical',
+    timestamp: new Date().toISOString(),
+    class: 'quorum.cannot-store',
+  }
+
+  const alerts = announcement.isAlert ? [announcement] : announcement.ended
+  return alerts.map(({ id }) => ({ to: 'pager', send: () => send({ ...event, dedupKey: `quorum-store-${id}` }) }))
+}
