@@ -7,6 +7,7 @@ import { stillAllowed } from '../core/orders/rights.ts'
 import { pause } from '../core/pause.ts'
 import type { Membership } from '../core/roles.ts'
 import type { Secrets } from '../core/secrets.ts'
+import { steadyNow } from '../core/time.ts'
 import { JobRunner } from '../engine/jobs/job-runner.ts'
 import { RedisTaskBoard } from '../engine/jobs/task-board.ts'
 import { RightsBoard } from '../features/doctor/rights-board.ts'
@@ -256,7 +257,7 @@ function startTaskPollers(
     const poller = new TaskPoller({
       proxmox: writers.get(cluster),
       board,
-      clock: { now: Date.now, wait: pause },
+      clock: { now: steadyNow, wait: pause },
       ...pace,
       onError: (error) => runtime.log.warn({ cluster, error: String(error) }, 'task poller'),
     })

@@ -1,6 +1,7 @@
 import type { Config } from '../../config.ts'
 import type { DispatchServices } from '../../core/events.ts'
 import { refuseUnseenApproval } from '../../core/orders/unseen-approval.ts'
+import { steadyNow } from '../../core/time.ts'
 import { type Carrier, deliveryErrors } from '../../engine/messaging/delivery.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { NoteForm } from '../../features/incidents/cards/incident-clicks.ts'
@@ -66,7 +67,7 @@ export async function openSlack(parts: {
     log,
   })
 
-  const pace = new Pace(() => Date.now() * tempo)
+  const pace = new Pace(() => steadyNow() * tempo)
   const carrier = new SlackCarrier({
     clients,
     pace,

@@ -10,6 +10,7 @@ import { complete } from '../../core/parsing/complete.ts'
 import type { OwnLists } from '../../core/parsing/completion-values.ts'
 import { repeat } from '../../core/repeat.ts'
 import { holds } from '../../core/roles.ts'
+import { steadyNow } from '../../core/time.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import { ChannelLog } from '../../engine/messaging/channel-log.ts'
 import type { Carrier } from '../../engine/messaging/delivery.ts'
@@ -109,7 +110,7 @@ function portsOf({
   const channels = new ChannelLog(requestRedis, subscriber, prefix, seal, runtime.now, held)
   const cards = new CardStore(requestRedis, prefix, seal)
   const { clusterOf } = describeChannels(config)
-  const overviews = new ClusterOverviews({ clusters: readers, access, clusterOf, now: Date.now })
+  const overviews = new ClusterOverviews({ clusters: readers, access, clusterOf, now: steadyNow })
   return {
     inbox,
     channels,

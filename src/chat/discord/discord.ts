@@ -1,5 +1,5 @@
 /** Connects the bot to Discord: its gateway for commands and clicks, and its REST API for cards and roles. */
-import { Client, Events, GatewayIntentBits, Options, REST, type RESTOptions, Status } from 'discord.js'
+import { Client, Events, GatewayIntentBits, Options, type RESTOptions, Status } from 'discord.js'
 import type { Catalogue } from '../../core/catalogue.ts'
 import type { Secret } from '../../core/secret.ts'
 import type { DeliveryErrors, FindRequester, Log, LookOf } from '../cards.ts'
@@ -9,6 +9,7 @@ import { InteractionTokens } from './interaction-tokens.ts'
 import { type ListenPorts, takeInteraction } from './listen.ts'
 import { DiscordMembership, type MembershipOptions } from './membership.ts'
 import { register } from './register.ts'
+import { SteadyRest } from './steady-rest.ts'
 import { SlashSyntax } from './syntax.ts'
 
 interface Access {
@@ -45,11 +46,11 @@ const restOptions = ({ apiUrl }: Pick<Access, 'apiUrl'>) => (apiUrl === undefine
 const makeRequest = fetch as unknown as RESTOptions['makeRequest']
 
 /** This client retries by itself and waits for rate limits. */
-const createRestClient = (access: Access) => new REST(restOptions(access)).setToken(access.token.reveal())
+const createRestClient = (access: Access) => new SteadyRest(restOptions(access)).setToken(access.token.reveal())
 
 /** This client neither retries nor waits: a post whose answer is lost may have succeeded, and the delivery of cards looks for it. */
-const createCardClient = (access: Omit<Access, 'guilds'>): REST =>
-  new REST({ ...restOptions(access), makeRequest, retries: 0, rejectOnRateLimit: () => true }).setToken(
+const createCardClient = (access: Omit<Access, 'guilds'>): SteadyRest =>
+  new SteadyRest({ ...restOptions(access), makeRequest, retries: 0, rejectOnRateLimit: () => true }).setToken(
     access.token.reveal(),
   )
 

@@ -10,6 +10,8 @@ import {
   Worker,
   type WorkerOptions,
 } from 'bullmq'
+import { watchClockSetBack } from '../../core/time.ts'
+import { keepWaitsCapped } from './clock-steps.ts'
 import { watchReconnect } from './data-loss.ts'
 import type { Redis } from './redis.ts'
 
@@ -42,27 +44,31 @@ export function startQueueWorker<T>(
 ): Worker<T> {
   const { onError = () => {}, ...rest } = options
   const timing = { ...takeover, lockDuration: takeoverMs, stalledInterval: Math.round(takeoverMs / 2) }
-  const processor = renewRetakenLocks(work, takeoverMs)
+  const processor = renewNeglectedLocks(work, takeoverMs)
 
   const worker = new Worker<T>(name, processor, { connection: redis as never, prefix, ...timing, ...rest })
   worker.on('error', onError)
+  keepWaitsCapped(worker, redis, takeoverMs)
   return worker
 }
 
 /**
  * A process that has lost a job's lock may take the job again while the older run goes on. BullMQ keeps one renewal for each
  * job id and stops it when that run ends, so the newer run would lose its lock too, and so would each one after it.
+ * BullMQ also times its renewals by the wall clock, so it makes none for as long as that was set back.
  */
-function renewRetakenLocks<T>(work: Processor<T>, lockMs: number): Processor<T> {
+function renewNeglectedLocks<T>(work: Processor<T>, lockMs: number): Processor<T> {
   const newestRuns = new Map<string, Job<T>>()
   return async (job, token) => {
     const id = job.id!
     const isRetaken = newestRuns.has(id)
     newestRuns.set(id, job)
+    const wasClockSetBack = watchClockSetBack()
 
     // Redis renews a lock only for the token that holds it, and a failed renewal is followed by the next.
-    const renew = (): void => void job.extendLock(token!, lockMs).catch(() => {})
-    const renewal = isRetaken ? setInterval(renew, lockMs / 4).unref() : undefined
+    const renewal = setInterval(() => {
+      if (isRetaken || wasClockSetBack()) job.extendLock(token!, lockMs).catch(() => {})
+    }, lockMs / 4).unref()
     try {
       return await work(job, token)
     } finally {
