@@ -17,6 +17,7 @@ import { RedisPreferences } from '../engine/messaging/preferences.ts'
 import type { Lesson } from '../features/course/lesson.ts'
 import { RightsBoard } from '../features/doctor/rights-board.ts'
 import { probeCarrier } from '../features/incidents/oncall/heartbeat.ts'
+import { ShutdownStore } from '../features/power/shutdown-store.ts'
 import { keepAudit, readEnds } from './audit.ts'
 import { openAlerts } from './bot/alerts.ts'
 import { withCompletionCache } from './bot/channels.ts'
@@ -118,6 +119,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
     catalogue,
     redis: requestRedis,
     board: rights,
+    shutdowns: new ShutdownStore(requestRedis, prefix, seal),
     chat: {
       slack: slackClients ? () => slackScopes(slackClients.interactive) : 'off',
       discord: discordAccess ? () => discordPermissions(discordAccess.access) : 'off',

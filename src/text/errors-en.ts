@@ -234,7 +234,10 @@ export const errorsEn = {
     says: '"{given}" is not the head of an audit trail, which is a number, a dot and 43 characters.',
     hint: 'Copy it from the daily message in the channel.',
   },
-  'redis-gone': { says: 'Redis does not answer. Nothing was done.', hint: 'Start Redis, then type the command again.' },
+  'redis-gone': {
+    says: 'Redis does not answer or cannot store anything. Nothing was done.',
+    hint: 'Check that Redis runs and has free disk and memory, then type the command again.',
+  },
   internal: {
     says: 'Something went wrong in Quorum. The log has the details under {incident}.',
     hint: 'Search the log for {incident}, and report it.',

@@ -192,7 +192,10 @@ export const errorsEs = translateErrors(errorsEn, {
     says: '«{given}» no es un sello de la auditoría: un número, un punto y 43 caracteres.',
     hint: 'Cópialo del mensaje diario del canal.',
   },
-  'redis-gone': { says: 'Redis no responde. No se hizo nada.', hint: 'Inicia Redis y escribe el comando otra vez.' },
+  'redis-gone': {
+    says: 'Redis no responde o no puede guardar nada. No se hizo nada.',
+    hint: 'Revisa que Redis esté en ejecución y tenga disco y memoria libres, y escribe el comando otra vez.',
+  },
   internal: {
     says: 'Algo falló en Quorum. El registro tiene los detalles con el código {incident}.',
     hint: 'Busca {incident} en el registro y repórtalo.',

@@ -8,9 +8,11 @@ import { join } from 'node:path'
 import { bestEffort } from '../../core/evidence/observed.ts'
 import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
+import { steadyNow } from '../../core/time.ts'
 import { ready } from '../../engine/store/redis.ts'
 import { findWriteRefusal, probeWrite } from '../../engine/store/write-probe.ts'
-import { readUpsOf } from '../power.ts'
+import type { Power } from '../../features/power/power.ts'
+import { openPower } from '../power.ts'
 import { loadStore, type Runtime, type RuntimeOptions } from '../runtime.ts'
 import { Announcer, type ListDeliveries } from './announcer.ts'
 import { AlarmMemory } from './memory.ts'
@@ -28,9 +30,10 @@ export class StoreAlarm {
   readonly #options: AlarmOptions
   readonly #memory: AlarmMemory
   readonly #announcer: Announcer
+  readonly #power: Power
   readonly #outage = new StoreOutage()
   readonly #stopping = new AbortController()
-  #probedAtMs = performance.now()
+  #probedAtMs = steadyNow()
   /** Until then the data may belong to another key or format, and is left alone. */
   #isStoreLoaded = false
 
@@ -43,6 +46,7 @@ export class StoreAlarm {
 
     this.#runtime = runtime
     this.#options = options
+    this.#power = openPower(runtime)
     this.#memory = new AlarmMemory(runtime, { group, path })
     this.#announcer = new Announcer(runtime, this.#memory, listDeliveries)
     if (this.#memory.alerts.length > 0) this.#outage.state = 'announced'
@@ -93,12 +97,12 @@ export class StoreAlarm {
   async #check(): Promise<void> {
     const { requestRedis, prefix, config } = this.#runtime
     const result = await probeWrite(requestRedis, prefix)
-    const notices = this.#outage.takeProbe(result, performance.now() - this.#probedAtMs)
-    this.#probedAtMs = performance.now()
+    const notices = this.#outage.takeProbe(result, steadyNow() - this.#probedAtMs)
+    this.#probedAtMs = steadyNow()
 
     if (result !== 'writable') {
       const ofClusters = config.clusters.map(async (cluster) =>
-        this.#outage.takeUps(cluster.name, await readUpsOf(cluster)),
+        this.#outage.takeUps(cluster.name, await this.#power.readRawUps(cluster.name)),
       )
       notices.push(...(await Promise.all(ofClusters)).flat())
     }

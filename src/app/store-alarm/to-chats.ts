@@ -2,6 +2,7 @@
 import type { ShownCard } from '../../chat/cards.ts'
 import type { Language } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
+import { steadyNow } from '../../core/time.ts'
 import { deliveryErrors, Gone } from '../../engine/messaging/delivery.ts'
 import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import { platformOf } from '../../engine/messaging/outbox.ts'
@@ -74,5 +75,5 @@ async function openPoster(platform: string, runtime: Runtime): Promise<Poster> {
 
   const { SlackCarrier } = await import('../../chat/slack/carrier.ts')
   const { Pace } = await import('../../chat/slack/pace.ts')
-  return new SlackCarrier({ ...shared, clients, pace: new Pace(Date.now) })
+  return new SlackCarrier({ ...shared, clients, pace: new Pace(steadyNow) })
 }

@@ -34,7 +34,7 @@ export function listenToMessages(app: App, ports: ListenPorts): void {
     if (command === undefined) return
 
     const message = { ...event, user: event.user }
-    if (event.edited) return explainIgnoredEdit(message, ports)
+    if (event.edited) return tellAuthor(message, 'editIgnored', ports)
 
     // A message that changes without an edit, as when a link gets its preview, may come again under a new event id.
     const textHash = createHash('sha256').update(event.text).digest('base64url')
@@ -47,7 +47,8 @@ export function listenToMessages(app: App, ports: ListenPorts): void {
     if (!isTyped(message) || !message.text) return
     if (('bot_id' in message && message.bot_id) || message.user === membership.self?.user) return
 
-    if ('edited' in message && message.edited) return explainIgnoredEdit({ ...message, channel: event.channel }, ports)
+    if ('edited' in message && message.edited)
+      return tellAuthor({ ...message, channel: event.channel }, 'editIgnored', ports)
     if (event.subtype === 'message_changed') return
 
     await store(message, body.event_id, readDirectMessage(message.text, membership.self?.user), ports)
@@ -70,14 +71,19 @@ async function store(message: PersonMessage, id: string, command: string, ports:
   responses.keep(ports.cardOf.said(typedLine.event), undefined, user)
   await inbox.said(typedLine).catch((error: Error) => {
     log.error({ error: error.message }, 'a message from Slack could not be stored')
-    throw error
+    // Bolt has acknowledged the event already, so Slack does not deliver it again.
+    return tellAuthor(message, 'notStored', ports)
   })
 }
 
-/** Somebody who has corrected a typo would otherwise wait for an answer. */
-async function explainIgnoredEdit({ user, channel, thread_ts }: PersonMessage, ports: ListenPorts): Promise<void> {
-  const note = { channel, user, text: say('editIgnored', await ports.membership.localesOf(user)) }
+/** Says why a message does not run. Its author would otherwise wait for an answer. */
+async function tellAuthor(
+  { user, channel, thread_ts }: PersonMessage,
+  why: 'editIgnored' | 'notStored',
+  ports: ListenPorts,
+): Promise<void> {
+  const note = { channel, user, text: say(why, await ports.membership.localesOf(user)) }
   await ports.interactive.chat
     .postEphemeral(thread_ts === undefined ? note : { ...note, thread_ts })
-    .catch((error: Error) => ports.log.warn({ error: error.message }, 'the author of an edited message was not told'))
+    .catch((error: Error) => ports.log.warn({ error: error.message }, 'the author of an ignored message was not told'))
 }
