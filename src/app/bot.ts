@@ -25,6 +25,7 @@ import { discordPermissions, openDiscord, openDiscordMembership } from './bot/di
 import { openHttpServer } from './bot/http-server.ts'
 import { openInstallListener } from './bot/install.ts'
 import { monitorLoops } from './bot/loop-health.ts'
+import { watchForRedisRepairs } from './bot/redis-repairs.ts'
 import { openSlack, openSlackClients, slackScopes } from './bot/slack.ts'
 import { openWeb } from './bot/web.ts'
 import type { ClassKeys } from './classroom/admission.ts'
@@ -161,6 +162,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   services.alerts = alerts
 
   const folder = lab ? join(environment.dataDir, 'lab') : environment.dataDir
+  closers.push(watchForRedisRepairs(runtime, folder))
   const lessons = options.lessons ?? (await loadConfiguredLessons(runtime))
   const router = await openRouter({ runtime, services, environment, key, folder, lessons }, membership)
   const { registry } = router

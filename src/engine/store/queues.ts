@@ -1,5 +1,6 @@
 /** Opens BullMQ queues and workers with settings that let one process continue the jobs of another. */
 
+import { setTimeout as delay } from 'node:timers/promises'
 import {
   DelayedError,
   defaultRepeatStrategy,
@@ -14,6 +15,7 @@ import { watchClockSetBack } from '../../core/time.ts'
 import { keepWaitsCapped } from './clock-steps.ts'
 import { watchReconnect } from './data-loss.ts'
 import type { Redis } from './redis.ts'
+import { findWriteRefusal } from './write-probe.ts'
 
 interface Installation {
   redis: Redis
@@ -35,6 +37,20 @@ export function openQueue<T = unknown>(name: string, { redis, prefix }: Installa
   return queue as Queue<T>
 }
 
+const afterRefusalMs = 1000
+
+/** If Redis refuses to hand out a job, BullMQ asks again without a pause, thousands of times a second. */
+class BackoffWorker<T> extends Worker<T> {
+  protected override async moveToActive(token: string, name?: string): Promise<Job<T>> {
+    try {
+      return await super.moveToActive(token, name)
+    } catch (error) {
+      if (findWriteRefusal(String(error))) await delay(afterRefusalMs)
+      throw error
+    }
+  }
+}
+
 /** Starts a BullMQ worker, which also takes over the jobs of killed processes. */
 export function startQueueWorker<T>(
   name: string,
@@ -46,7 +62,7 @@ export function startQueueWorker<T>(
   const timing = { ...takeover, lockDuration: takeoverMs, stalledInterval: Math.round(takeoverMs / 2) }
   const processor = renewNeglectedLocks(work, takeoverMs)
 
-  const worker = new Worker<T>(name, processor, { connection: redis as never, prefix, ...timing, ...rest })
+  const worker = new BackoffWorker<T>(name, processor, { connection: redis as never, prefix, ...timing, ...rest })
   worker.on('error', onError)
   keepWaitsCapped(worker, redis, takeoverMs)
   return worker
