@@ -12,11 +12,7 @@ import { reads } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { tryWithin } from '../../src/core/try-within.ts'
 import type { UpsReading } from '../../src/features/power/power.ts'
-import {
-  defaultDownSeconds,
-  findForceAfterSeconds,
-  nodeReserveSeconds,
-} from '../../src/features/power/shutdown/battery.ts'
+import { findForceAfterSeconds, isPowerEnding, nodeReserveSeconds } from '../../src/features/power/shutdown/battery.ts'
 import { shutdownFlags } from '../../src/features/power/shutdown/ceph-flags.ts'
 import { describeOwnFate } from '../../src/features/power/shutdown/own-place.ts'
 import { planWords, type SayInPlan } from '../../src/features/power/shutdown/plan-texts.ts'
@@ -27,6 +23,8 @@ import type { MeasuredShutdown } from '../../src/features/power/shutdown-record.
 import clusterShutdown from '../../workers/cluster/cluster-shutdown.ts'
 
 const upsTimeoutMs = 2000
+const nodeTimeoutMs = 2000
+const maxExplainedResources = 10
 
 /** Shuts down all guests and nodes, so that `cluster start` can bring them back as they were. */
 export default defineCommand({
@@ -78,18 +76,26 @@ export default defineCommand({
       power.readShutdown(cluster),
     ])
 
-    refuseWithoutQuorum({ entries }, cluster)
+    if (!isPowerEnding(ups)) refuseWithoutQuorum({ entries }, cluster)
+    const lacksQuorum = entries.some(({ quorate }) => quorate === false)
     const ha = judgeHa(entries, options.shutdownPolicy)
-    refuseHarmfulDisarm(ha)
+
+    // Without quorum nobody can change HA.
+    const haFields: Field[] = []
+    if (!lacksQuorum) {
+      refuseHarmfulDisarm(ha)
+      if (ha !== 'unused') haFields.push(asDetail({ name: 'HA', value: say(`ha-${ha}`) }))
+    }
 
     const place = power.findOwnPlace(cluster)
     const ownFate = await describeOwnFate({ proxmox, say, signal }, place, resources)
-    const online = listRemainingNodes(resources.nodes)
-    const offline = listAbsentNodes(resources.nodes)
+    const answering = lacksQuorum ? await proxmox.reachableNodes({ signal, timeoutMs: nodeTimeoutMs }) : []
+    const online = [...new Set([...listRemainingNodes(resources.nodes), ...answering])]
+    const offline = listAbsentNodes(resources.nodes).filter((name) => !online.includes(name))
     const running = resources.guests.filter(
       ({ node, status, template }) => online.includes(node) && status !== 'stopped' && !template,
     )
-    const inHa = running.filter(({ haState }) => haState !== undefined && haState !== 'ignored')
+    const startedSids = entries.filter(({ requestState }) => requestState === 'started').flatMap(({ sid }) => sid ?? [])
     const locked = running.filter(({ lock }) => lock !== undefined)
     const hasCeph = ceph.state !== 'absent'
     const canPowerOn = online.some((node) => ['lab', 'redfish', 'webhook'].includes(drills.means(node).restore))
@@ -107,7 +113,7 @@ export default defineCommand({
       { name: labels.duration, value: duration.text },
     ]
     if (ownFate.text !== undefined) shows.push({ name: 'Quorum', value: ownFate.text })
-    if (ha !== 'unused') shows.push(asDetail({ name: 'HA', value: say(`ha-${ha}`) }))
+    shows.push(...haFields)
     if (hasCeph) shows.push(asDetail({ name: 'Ceph', value: say('cephPlan', { flags: shutdownFlags.join(', ') }) }))
 
     const warnings = [...ownFate.warnings, ...duration.warnings]
@@ -115,9 +121,7 @@ export default defineCommand({
     if (offline.length > 0) warnings.push(say('offline', { nodes: offline.join(', ') }))
     if (locked.length > 0) warnings.push(say('locked', { guests: listNames(locked, words) }))
     if (record && isStillOwed(record)) warnings.push(say('continues'))
-    if (ha === 'stops-guests' && inHa.length > 0) {
-      warnings.push(say('haForces', { time: formatDuration(defaultDownSeconds), guests: listNames(inHa, words) }))
-    }
+    if (lacksQuorum) warnings.unshift(say('noQuorum'))
 
     return run(clusterShutdown.job({ orderedBy: 'person' }), {
       title: say('title', { cluster }),
@@ -125,7 +129,7 @@ export default defineCommand({
       node: someNode(resources),
       shows,
       warnings,
-      explain: explainByHand({ ha, hasCeph, nodes: online }, say),
+      explain: explainByHand({ ha, hasCeph, nodes: online, startedSids }, say),
       // Guests come and go until a planned shutdown is due, and all of them are meant.
       state: { nodes: online, ha, hasCeph, place, canPowerOn },
     })
@@ -151,11 +155,16 @@ function describeDuration(measured: MeasuredShutdown | undefined, ups: UpsReadin
 }
 
 function explainByHand(
-  { ha, hasCeph, nodes }: { ha: HaCase; hasCeph: boolean; nodes: string[] },
+  { ha, hasCeph, nodes, startedSids }: { ha: HaCase; startedSids: string[]; hasCeph: boolean; nodes: string[] },
   say: SayInPlan,
 ): Explanation {
   const shell: string[] = []
   const clicks: string[] = []
+  if (ha === 'armed' || ha === 'stops-guests') {
+    shell.push(...startedSids.slice(0, maxExplainedResources).map((sid) => `ha-manager set ${sid} --state ignored`))
+    if (startedSids.length > maxExplainedResources) shell.push('# …')
+    clicks.push(say('clickIgnore'))
+  }
   if (ha === 'armed') {
     shell.push('pvesh create /cluster/ha/status/disarm-ha --resource-mode ignore')
     clicks.push(say('clickHa'))

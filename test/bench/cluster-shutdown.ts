@@ -1,4 +1,3 @@
-import { findProcess } from '../../src/simulator/model/guests.ts'
 import type { SimCluster } from '../../src/simulator/model.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
 import { PowerCut } from '../features/power/power-cut.ts'
@@ -11,15 +10,33 @@ const sampleEveryMs = 20
 const endsWithinMs = 10 * 60_000
 const targetSeconds = 15
 
-/** How much of a shutdown on battery is Quorum's own waiting. The simulator runs in real time, both versions side by side. */
+/** How much of a shutdown on battery is Quorum's own waiting. The simulator runs in real time, all clusters side by side. */
 export const measure = (bench: BenchInstallation): Promise<Figure[]> =>
-  Promise.all([measureShutdown('8.4', bench), measureShutdown('9.2', bench)])
+  Promise.all([
+    measureShutdown('8.4', 'plain', bench),
+    measureShutdown('9.2', 'plain', bench),
+    measureShutdown('8.4', 'crowded', bench),
+    measureShutdown('9.2', 'crowded', bench),
+  ])
 
-async function measureShutdown(pve: NonNullable<SimOptions['pve']>, bench: BenchInstallation): Promise<Figure> {
+const sites = {
+  plain: { suffix: '', guests: 'twelve guests' },
+  crowded: { suffix: ', 70 HA guests', guests: 'twelve guests, one of them paused, and 70 more HA guests on one node' },
+}
+
+async function measureShutdown(
+  pve: NonNullable<SimOptions['pve']>,
+  site: keyof typeof sites,
+  bench: BenchInstallation,
+): Promise<Figure> {
   const installation = await TestInstallation.start({ pve, speed: 0 })
   bench.defer(() => installation.close())
   const cut = await PowerCut.prepare(installation, prefix)
   bench.defer(() => cut.close())
+  if (site === 'crowded') {
+    await cut.site.crowd('pve1', { count: 70, shutdownSeconds: 45 })
+    cut.site.halt('build', 'paused')
+  }
   await installation.worker(prefix, cut.buildSettings())
 
   const { cluster } = installation.sim
@@ -35,17 +52,18 @@ async function measureShutdown(pve: NonNullable<SimOptions['pve']>, bench: Bench
 
   const seconds = sumSeconds(samples, orderedAtMs)
   const totalSeconds = Object.values(seconds).reduce((sum, part) => sum + part)
+  const { resetNodes } = cut.site
   const killed = cut.site.listKilled()
   return {
-    name: `cluster-shutdown ${pve}`,
-    what: `from the order of the UPS rule until three nodes with Ceph and twelve guests are off, on ${pve}: the time in which no guest, node or HA had anything to do`,
+    name: `cluster-shutdown ${pve}${sites[site].suffix}`,
+    what: `from the order of the UPS rule until three nodes with Ceph and ${sites[site].guests} are off, on ${pve}: the time in which no guest, node or HA had anything to do`,
     unit: 'seconds',
     samples: 1,
     measured: { waiting: round(seconds.none), total: round(totalSeconds) },
     floor: { ha: round(seconds.ha), guests: round(seconds.guests), nodes: round(seconds.nodes) },
-    target: `waiting < ${targetSeconds}; no guest killed`,
-    holds: seconds.none < targetSeconds && killed.length === 0,
-    details: { killed },
+    target: `waiting < ${targetSeconds}; no guest killed; no node reset`,
+    holds: seconds.none < targetSeconds && killed.length === 0 && resetNodes.length === 0,
+    details: { killed, resetNodes },
   }
 }
 
@@ -66,14 +84,12 @@ function findWork(cluster: SimCluster): Work {
   )
   if (isGuestStopping) return 'guests'
 
-  // HA acts in rounds of 10 s, on a command and on a guest that is to be stopped.
-  const { ha, guests } = nodes[0]!.config
+  // HA acts in rounds of 10 s, on a command and on the guests that it is to ignore.
+  const { ha } = nodes[0]!.config
   const isDisarming = ha.commands.length > 0 || ha.manager.disarm?.state === 'disarming'
-  const isStopRequested = [...ha.resources.values()].some(({ sid, keys }) => {
-    const guest = guests.get(Number(sid.split(':')[1]))!
-    return keys.state === 'stopped' && findProcess(cluster, guest) !== undefined
-  })
-  return isDisarming || isStopRequested ? 'ha' : 'none'
+  const areAllIgnored = [...ha.resources.values()].every(({ keys }) => keys.state === 'ignored')
+  const isDropping = areAllIgnored && Object.keys(ha.manager.service_status ?? {}).length > 0
+  return isDisarming || isDropping ? 'ha' : 'none'
 }
 
 function sumSeconds(samples: readonly Sample[], fromMs: number): Record<Work, number> {

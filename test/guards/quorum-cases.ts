@@ -223,7 +223,7 @@ const shutdownCases: GuardCase[] = [
       const armed = await site.harness.proxmox.haStatus()
       site.harness.proxmox.haStatus = async () => armed
     },
-    mayWrite: /disarm/,
+    mayWrite: /disarm|updateHaResource|ha\/resources/,
   },
 ]
 

@@ -36,7 +36,7 @@ export interface RecordedNode {
   commandedAtSeconds?: number
 }
 
-/** `disarmed`: with the mode `ignore`. `guests-stopped`: before 9.2, the state of the HA guests was set to `stopped`. */
+/** `disarmed`: with the mode `ignore`. `guests-stopped`: guests were stopped through HA, which sets them to `stopped`. */
 export type HaChange = 'none' | 'disarmed' | 'guests-stopped'
 
 /** A shutdown that ran to its end. */
@@ -68,6 +68,8 @@ export interface ShutdownRecord {
   offVmids: number[]
   nodes: RecordedNode[]
   haChange: HaChange
+  /** The HA resources that were `started` and are set to `ignored`. Resources in any other state are not changed. */
+  ignoredSids?: string[]
   /** The flags that were not set before. */
   cephFlags: string[]
 

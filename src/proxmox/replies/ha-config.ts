@@ -92,6 +92,8 @@ const ShutdownPolicy = z.enum(['conditional', 'freeze', 'failover', 'migrate'])
 export interface ClusterOptions {
   /** Proxmox's default is `conditional`. */
   shutdownPolicy?: ShutdownPolicy
+  /** How many guests the HA service of a node works on at a time. */
+  maxWorkers?: number
   /** How HA chooses among equally preferred nodes: `static` or `dynamic`. Proxmox's default is `basic`. */
   scheduler?: string
   /** HA chooses a node again whenever it starts a stopped guest. */
@@ -113,10 +115,11 @@ const SchedulerOptions = z.preprocess(
 )
 
 export const ClusterOptionsReply: z.ZodType<ClusterOptions> = z
-  .object({ ha: HaOptions.optional(), crs: SchedulerOptions.optional() })
-  .transform(({ ha, crs }) =>
+  .object({ ha: HaOptions.optional(), crs: SchedulerOptions.optional(), max_workers: Num.optional() })
+  .transform(({ ha, crs, max_workers }) =>
     present({
       shutdownPolicy: ha?.shutdown_policy,
+      maxWorkers: max_workers,
       scheduler: crs?.ha,
       rebalancesOnStart: crs?.['ha-rebalance-on-start'],
       rebalancesByLoad: crs?.['ha-auto-rebalance'],

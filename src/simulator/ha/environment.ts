@@ -14,6 +14,8 @@ export type ShutdownPolicy = 'conditional' | 'freeze' | 'failover' | 'migrate'
 export interface HaSettings {
   shutdownPolicy: ShutdownPolicy
   rebalanceOnStart: boolean
+  /** How many requests an LRM works on at a time, if that is set. */
+  maxWorkers?: number
   /** The schedulers `static` and `dynamic` compare nodes by this load. Without it, `basic` counts their services. */
   loadOf?: (node: string) => number
 }

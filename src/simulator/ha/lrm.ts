@@ -136,8 +136,7 @@ export function createLrm(env: HaEnvironment): Lrm {
       if (!isMaintenanceRequested(env.config().manager, env.node)) mode = chooseShutdownMode(how, shutdownPolicy)
 
       const stopsServices = how !== 'restart' && mode !== 'maintenance'
-      const runningServices = ownServices().filter(([sid]) => env.isRunning(sid))
-      if (stopsServices) for (const [sid] of runningServices) work.stop(sid)
+      if (stopsServices) for (const [sid] of ownServices()) work.stop(sid)
 
       const status = env.config().lrm.get(env.node)
       if (env.quorate() && status) env.config().lrm.set(env.node, { ...status, mode })

@@ -20,8 +20,8 @@ export function createManager(env: HaEnvironment): Manager {
       const { manager } = round.config
       manager.master_node = env.node
 
-      readCommands(round)
       if (!isDisarmed(manager)) updateServices(round)
+      readCommands(round)
       continueDisarming(round)
       processServices(round)
 

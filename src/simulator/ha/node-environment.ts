@@ -100,6 +100,7 @@ function readSettings({ options, guests }: ReturnType<typeof viewOf>): HaSetting
     shutdownPolicy: policy ?? 'conditional',
     rebalanceOnStart: /ha-rebalance-on-start=1/.test(crs),
   }
+  if (options.max_workers) settings.maxWorkers = Number(options.max_workers)
   if (!/(?:^|,)ha=(?:static|dynamic)/.test(crs)) return settings
 
   // Proxmox weighs CPU and memory. The configured memory is enough to choose otherwise than `basic` does.

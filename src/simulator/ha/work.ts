@@ -1,8 +1,10 @@
-/** The workers of one LRM: at most four at a time and one for each service. */
+/** The workers of one LRM: at most `max_workers` at a time and one for each service. */
 import type { HaLrmStatus, HaService } from '../model/ha.ts'
 import { type GuestAction, type HaEnvironment, RESULT } from './environment.ts'
 
-const MAX_WORKERS = 4
+const DEFAULT_MAX_WORKERS = 4
+/** An LRM starts workers once a second, for eight seconds of a round. That is simulated only for the stops of a shutdown. */
+const STARTS_PER_WORKER = 8
 /** Default time limit for a stop, in seconds. */
 const STOP_TIMEOUT = 60
 
@@ -33,6 +35,7 @@ export function createWork(env: HaEnvironment, onEnd: () => void): Work {
   const running = new Set<string>()
   const retries = new Map<string, number>()
   let results: HaLrmStatus['results'] = {}
+  let stopsInRound = 0
 
   /** Only the last result of each service is kept. */
   function storeResult(request: Request, code: number) {
@@ -65,12 +68,22 @@ export function createWork(env: HaEnvironment, onEnd: () => void): Work {
   }
 
   function startWorkers() {
+    const { maxWorkers = DEFAULT_MAX_WORKERS } = env.settings()
     for (const [sid, request] of waiting) {
-      if (running.size >= MAX_WORKERS) return
+      if (running.size >= maxWorkers) return
       if (running.has(sid)) continue
+
+      const isForShutdown = request.uid === undefined
+      if (isForShutdown && ++stopsInRound > maxWorkers * STARTS_PER_WORKER) return
+
       waiting.delete(sid)
-      void execute(request)
+      if (!isForShutdown || env.isRunning(sid)) void execute(request)
     }
+  }
+
+  function proceed() {
+    stopsInRound = 0
+    startWorkers()
   }
 
   return {
@@ -82,12 +95,12 @@ export function createWork(env: HaEnvironment, onEnd: () => void): Work {
         if (waiting.get(sid) && waiting.get(sid)?.uid === undefined) continue
         waiting.set(sid, request)
       }
-      startWorkers()
+      proceed()
     },
     stop(sid) {
       waiting.set(sid, { sid, state: 'stopped', timeoutSeconds: STOP_TIMEOUT })
     },
-    proceed: startWorkers,
+    proceed,
     open: () => waiting.size + running.size,
     results: () => results,
   }

@@ -1,5 +1,6 @@
 /** Three nodes with Ceph and twelve guests, and a witness of what really happens to them. */
 import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
+import { setQmpStatus } from '../../../src/simulator/endpoints/qemu/qemu-process.ts'
 import { type ConfigKeys, findProcess, type GuestChange } from '../../../src/simulator/model/guests.ts'
 import { nodeByName, type SimCluster } from '../../../src/simulator/model.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
@@ -84,6 +85,21 @@ export class TwelveGuests {
 
     await cluster.clock.advance(haSettleSeconds)
     return new TwelveGuests(cluster)
+  }
+
+  /** Adds HA guests to one node. They have the VMIDs from 200, and no start order. */
+  async crowd(node: string, { count, shutdownSeconds }: { count: number; shutdownSeconds: number }): Promise<void> {
+    for (let vmid = 200; vmid < 200 + count; vmid++) {
+      const guest = addGuest(this.#cluster, { vmid, name: `ha${vmid}`, node, state: 'ha', keys: { memory: '64' } })
+      findProcess(this.#cluster, guest)!.shutdownSeconds = shutdownSeconds
+    }
+    await this.#cluster.clock.advance(haSettleSeconds)
+  }
+
+  /** The VM keeps its process and executes nothing. */
+  halt(name: string, status: 'paused' | 'suspended' | 'io-error'): void {
+    const { vmid, node } = guests.find((guest) => guest.name === name)!
+    setQmpStatus({ sim: this.#cluster, node: nodeByName(this.#cluster, node)! }, vmid, status)
   }
 
   describe(): SiteState {

@@ -1,5 +1,5 @@
 /** How a shutdown spends what is left of the battery. */
-import type { Power, UpsStatus } from '../power.ts'
+import type { Power, UpsReading, UpsStatus } from '../power.ts'
 
 const defaultForceAfterMs = 120_000
 /** The nodes need about this long to switch off. A measured shutdown lacks that time if Quorum went down with its node. */
@@ -13,14 +13,19 @@ export const defaultDownSeconds = 180
 export const findForceAfterSeconds = (power: Power, cluster: string): number =>
   Math.ceil((power.findUpsRule(cluster)?.forceAfterMs ?? defaultForceAfterMs) / 1000)
 
+export const isPowerEnding = (ups: UpsReading | undefined): boolean => ups?.state === 'read' && ups.source === 'battery'
+
 /** The order is kept while the battery would outlast a group that has to be forced, and then all other guests together. */
 export function hasTimeForOrder({ isBatteryLow, runtimeSeconds }: UpsStatus, forceAfterSeconds: number): boolean {
   if (isBatteryLow) return false
   return runtimeSeconds === undefined || runtimeSeconds > 2 * forceAfterSeconds + nodeReserveSeconds
 }
 
-/** How long a guest may take to shut down. The last minute of the battery belongs to the nodes. */
-export function findGraceSeconds({ runtimeSeconds }: UpsStatus, forceAfterSeconds: number): number {
-  const isLastMinute = runtimeSeconds !== undefined && runtimeSeconds <= nodeReserveSeconds
-  return isLastMinute ? Math.min(forceAfterSeconds, shortestGraceSeconds) : forceAfterSeconds
+/** The last minute of the battery belongs to the nodes. */
+export const isLastMinute = (battery: UpsStatus | undefined): boolean =>
+  battery?.runtimeSeconds !== undefined && battery.runtimeSeconds <= nodeReserveSeconds
+
+/** How long a guest may take to shut down. */
+export function findGraceSeconds(battery: UpsStatus, forceAfterSeconds: number): number {
+  return isLastMinute(battery) ? Math.min(forceAfterSeconds, shortestGraceSeconds) : forceAfterSeconds
 }

@@ -89,10 +89,11 @@ export class ForceQuestion {
     return [{ ...button, style: 'danger' }]
   }
 
-  #explain({ guest, sighting, request, refusal }: GuestStop): string {
+  #explain({ guest, sighting, request, refusal, haltedAs }: GuestStop): string {
     const { say } = this.#context
     if (sighting.state !== 'running') return say('lateUnknown', { node: guest.node })
     if (sighting.lock !== undefined) return say('lateLocked', { lock: sighting.lock, vmid: guest.vmid })
+    if (haltedAs !== undefined) return say('lateHalted', { status: haltedAs })
     if (request) return say('lateIgnores', { time: formatDuration(request.timeoutSeconds) })
     return refusal === undefined ? say('lateUnanswered') : say('lateRefused', { reason: refusal })
   }

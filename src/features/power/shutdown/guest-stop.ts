@@ -1,7 +1,8 @@
 /** The requests that stop one guest, and what has come of them. */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
 import { Refused } from '../../../core/errors.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+import { requestEach } from '../../../core/parallel.ts'
 import type { Params } from '../../../proxmox/port.ts'
 import { parseUpid } from '../../../proxmox/tasks/upid.ts'
 import type { RunningGuest, Sighting } from './read-guests.ts'
@@ -20,6 +21,8 @@ export interface GuestStop {
   failedRequestCount: number
   /** Why Proxmox has refused its shutdown, in Proxmox's words. */
   refusal?: string | undefined
+  /** QEMU's word for a VM that does not run and was not resumed, such as `io-error`. */
+  haltedAs?: string | undefined
   forcedAtSeconds?: number
 }
 
@@ -27,6 +30,17 @@ export interface GuestStop {
 export const requestsAllowed = 3
 
 const timeoutMs = 10_000
+const resumeWait = { everyMs: 400, withinMs: 15_000 }
+const resumableStates = ['paused', 'suspended']
+/** A VM in one of these states would not notice a request to shut down. */
+const haltedStates = [...resumableStates, 'io-error', 'internal-error', 'guest-panicked', 'prelaunch']
+
+/** Each guest has ten rounds of the step `guests`: the first for its resume, and two for each pass. */
+export const findStopRound = (vmid: number, pass: number): number => 10 * vmid + 2 * pass
+
+/** Waiting will not shut it down. */
+export const isRefused = ({ request, haltedAs, refusal, failedRequestCount }: GuestStop): boolean =>
+  !request && failedRequestCount >= requestsAllowed && (haltedAs ?? refusal) !== undefined
 
 /** A request that fails is noted and does not hold up the other guests. */
 export async function requestShutdown(
@@ -35,6 +49,13 @@ export async function requestShutdown(
   timeoutSeconds: number,
 ): Promise<void> {
   try {
+    // The list of the cluster shows a pause up to 10 s late, so a refusal is a reason to look too.
+    if (stop.guest.mayBeHalted || stop.refusal !== undefined) stop.haltedAs = await resumeIfPaused(context, stop.guest)
+    if (stop.haltedAs !== undefined) {
+      stop.failedRequestCount = requestsAllowed
+      return
+    }
+
     const upid = await send(context, stop, 'shutdown', { timeout: timeoutSeconds })
     // After a crash the task has the time of the real request, which may be later than the one in the record.
     stop.request = { atSeconds: parseUpid(upid).starttime, timeoutSeconds }
@@ -43,6 +64,44 @@ export async function requestShutdown(
     stop.failedRequestCount++
     if (error instanceof Refused) stop.refusal = error.raw
   }
+}
+
+/** A VM that is resumed can write its data. @returns QEMU's word for the VM if it is still halted */
+async function resumeIfPaused(
+  { proxmox, effect, until }: ShutdownContext,
+  guest: RunningGuest,
+): Promise<string | undefined> {
+  const readStatus = async (): Promise<string> => (await proxmox.guestState(guest, { timeoutMs })).status
+  let status = await readStatus()
+
+  if (guest.kind === 'qemu' && resumableStates.includes(status)) {
+    const resume = () => proxmox.guestPower(guest, 'resume', {}, { timeoutMs })
+    const task = { node: guest.node, types: ['qmresume'], id: String(guest.vmid), send: resume }
+    await effect('guests', task, findStopRound(guest.vmid, 0))
+
+    const check = async (): Promise<'resumed' | undefined> => {
+      status = await readStatus()
+      return resumableStates.includes(status) ? undefined : 'resumed'
+    }
+    await until(check, resumeWait)
+  }
+  return haltedStates.includes(status) ? status : undefined
+}
+
+/** The guests with a lock that will not end, because no task of their node works on them. */
+export async function findStaleLocks({ proxmox }: ShutdownContext, stops: readonly GuestStop[]): Promise<GuestStop[]> {
+  const locked = stops.filter(({ sighting }) => sighting.lock !== undefined)
+  const lists = await requestEach([...new Set(locked.map(({ guest }) => guest.node))], async (node) => {
+    const tasks = await observe(proxmox.tasks(node, { source: 'active' }, { timeoutMs }))
+    if (!tasks.isKnown) return []
+
+    // A backup of several guests has no VMID.
+    const running = tasks.value.filter(({ endtime }) => endtime === undefined)
+    const hasTask = ({ guest, sighting }: GuestStop): boolean =>
+      running.some(({ id, type }) => id === String(guest.vmid) || (type === 'vzdump' && sighting.lock === 'backup'))
+    return locked.filter((stop) => stop.guest.node === node && !hasTask(stop))
+  })
+  return lists.flat()
 }
 
 /** Whether it has worked shows in the state of the guest. */

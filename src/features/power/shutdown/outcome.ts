@@ -15,6 +15,8 @@ import type { NodeEnd } from './stop-nodes.ts'
 
 interface ShutdownResult {
   ends: Record<string, NodeEnd>
+  /** Their watchdog may reset them. */
+  resettingNodes: readonly string[]
   /** There is none while a node still runs. */
   durationMs: number | undefined
   leftVmids: readonly number[]
@@ -47,12 +49,22 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
   const forced = stopped.filter(({ wasForced }) => wasForced)
   const withoutCommand = listNodes('not-commanded', 'absent', 'absent-on', 'absent-off')
 
+  const { resettingNodes } = result
+  const describeNode = ([name, end]: [string, NodeEnd]): Field => {
+    const seen = say(`node-${end}`)
+    if (resettingNodes.includes(name)) return { name, value: say('mayReset', { seen }), tone: 'bad' }
+    return { name, value: seen, tone: endTones[end] }
+  }
+
   const fields: Field[] = [
     { name: say('guests'), value: say('guestsStopped', { count: stopped.length }) },
     { name: say('nodes'), value: say('nodesCommanded', { count: ends.length - withoutCommand.length }) },
-    ...ends.map(([name, end]) => ({ name, value: say(`node-${end}`), tone: endTones[end] })),
+    ...ends.map(describeNode),
   ]
-  if (record.haChange !== 'none') fields.push(asDetail({ name: 'HA', value: say(`ha-${record.haChange}`) }))
+  const haSentences: string[] = []
+  if (record.ignoredSids?.length) haSentences.push(say('haIgnores'))
+  if (record.haChange !== 'none') haSentences.push(say(`ha-${record.haChange}`))
+  if (haSentences.length > 0) fields.push(asDetail({ name: 'HA', value: haSentences.join(' ') }))
   if (record.cephFlags.length > 0) {
     fields.push(asDetail({ name: 'Ceph', value: say('flagsSet', { flags: record.cephFlags.join(', ') }) }))
   }
@@ -64,7 +76,7 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
 
   const running = listNodes('still-on', 'not-commanded', 'booted', 'has-power', 'absent-on')
   const unknown = listNodes('unknown', 'unseen', 'absent')
-  const doubtful = [...running, ...unknown]
+  const doubtful = [...new Set([...running, ...unknown, ...resettingNodes])]
   if (doubtful.length > 0) warnings.push(say('checkNodes', { nodes: doubtful.join(', ') }))
 
   const outcome: Outcome = {
@@ -76,6 +88,7 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
   }
   if (unknown.length > 0) outcome.title = say('titleUnknown', { cluster: job.cluster, nodes: unknown.join(', ') })
   if (running.length > 0) outcome.title = say('titlePartly', { cluster: job.cluster, nodes: running.join(', ') })
+  if (resettingNodes.length > 0) outcome.title = say('titleReset', { cluster: job.cluster, nodes: doubtful.join(', ') })
   return outcome
 }
 
@@ -156,10 +169,12 @@ export async function listLeftovers(
   const setFlags = shutdownFlags.filter((flag) => flags?.includes(flag))
 
   const lines: string[] = []
+  const ignored = entries.isKnown ? entries.value.filter(({ requestState }) => requestState === 'ignored') : []
   if (!resources.isKnown || !entries.isKnown) lines.push(say('leftUnknown'))
   if (off.length > 0) lines.push(say('leftOff', { guests: listNames(off, words) }))
   if ('ha' in results && !('guests' in results)) lines.push(say('leftStopping'))
   if (entries.isKnown && findArming(entries.value).mode !== undefined) lines.push(say('leftDisarmed'))
+  if (ignored.length > 0) lines.push(say('leftIgnored', { count: ignored.length }))
   if ('guests' in results && setFlags.length > 0) lines.push(`Ceph: ${say('flagsSet', { flags: setFlags.join(', ') })}`)
   if ('nodes' in results) lines.push(say('leftNodes'))
   return [...lines, say('nextSteps')]

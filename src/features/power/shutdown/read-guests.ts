@@ -19,6 +19,9 @@ export interface RunningGuest extends RecordedGuest {
   /** What its HA resource asks for, if it has one. */
   haRequest?: string | undefined
   isInHaError: boolean
+  sighting: Sighting
+  /** The list of the cluster has another word for it than `running`, such as `paused`. */
+  mayBeHalted: boolean
 }
 
 export interface GuestSurvey {
@@ -28,6 +31,10 @@ export interface GuestSurvey {
 }
 
 const timeoutMs = 5000
+
+/** Proxmox refuses to stop a guest while it is locked, such as by a backup or a migration. */
+export const takesRequests = ({ sighting }: { sighting: Sighting }): boolean =>
+  sighting.state === 'running' && sighting.lock === undefined
 
 /** Sends one request for each node and kind of guest. */
 export async function lookAtGuests(proxmox: Proxmox, guests: readonly GuestRef[]): Promise<Map<number, Sighting>> {
@@ -88,12 +95,24 @@ export async function surveyGuests(
     const { vmid, kind, name, node, haState } = guest
     const haRequest = haRequests.get(sidOf(guest))
     const isHaManaged = haRequest === 'started' || haRequest === 'enabled'
-    const facts = { vmid, kind, name, node, isHaManaged, haRequest, isInHaError: haState === 'error' }
+    const sighting = sightings.get(vmid)!
+    const mayBeHalted = guest.status !== 'running'
+    const facts = {
+      vmid,
+      kind,
+      name,
+      node,
+      isHaManaged,
+      haRequest,
+      sighting,
+      mayBeHalted,
+      isInHaError: haState === 'error',
+    }
 
     const startup = knownStartups.get(vmid)
     if (startup) return { ...facts, startup }
 
-    const config = await readConfig(context, guest, sightings.get(vmid)!)
+    const config = await readConfig(context, guest, sighting)
     return { ...facts, startup: parseStartup(config.startup), startsOnBoot: config.onboot === '1' }
   })
   return { atSeconds, running, offVmids }
@@ -105,7 +124,7 @@ async function readConfig(
   guest: GuestRef,
   { state }: Sighting,
 ): Promise<GuestConfig> {
-  if (payload.orderedBy === 'person') return proxmox.guestConfig(guest)
   if (state === 'unknown') return {}
+  if (payload.orderedBy === 'person') return proxmox.guestConfig(guest)
   return (await bestEffort(proxmox.guestConfig(guest, { timeoutMs }), 'it only decides the order')) ?? {}
 }

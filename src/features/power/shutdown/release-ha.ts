@@ -2,23 +2,30 @@
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { armEffect, disarmEffect, findArming, isDisarmedWith, readArming } from '../../../cluster/ha/arming.ts'
 import { Refused } from '../../../core/errors.ts'
-import { observe } from '../../../core/evidence/observed.ts'
+import { bestEffort, observe } from '../../../core/evidence/observed.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
+import { isLastMinute } from './battery.ts'
+import { buildStateChange, readHaStates } from './ha-states.ts'
 import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
 
 /**
  * What becomes of HA in a shutdown. `ignoring`: it is disarmed with `ignore` already. `frozen`: it is disarmed with `freeze`, which
- * drops the shutdown of its guests, so that they are killed with their node. `stops-guests`: it stays armed, and is asked to stop
- * its guests. `must-be-armed`: it would have to do that, and is disarmed.
+ * drops the shutdown of its guests, so that they are killed with their node. `stops-guests`: it stays armed, and stops those guests
+ * that it cannot be made to ignore. `must-be-armed`: it would have to stay armed, and is disarmed.
  */
 export type HaCase = 'unused' | 'armed' | 'ignoring' | 'frozen' | 'stops-guests' | 'must-be-armed'
 
-/** How the guests of HA are shut down. `with-node`: HA takes no requests, so only the shutdown of their node can stop them. */
+/** How the guests that HA does not ignore are shut down. `with-node`: HA takes no requests, so only their node's shutdown stops them. */
 export type HaRoute = 'direct' | 'through-ha' | 'with-node'
 
 /** Disarming waits for the HA service of every node, and while a guest is being fenced, recovered or moved. */
 const disarmsWithinMs = { mains: 300_000, battery: 60_000 }
 const everyMs = 500
+/** HA works in rounds of 10 s. */
+const roundWithinMs = 15_000
+const stalledRoundsAllowed = 4
+/** After so many failed writes in a row, the others would only cost time. */
+const failuresAllowed = 3
 
 /** @param policy the `shutdown_policy` of the datacenter */
 export function judgeHa(entries: readonly HaEntry[], policy: string | undefined): HaCase {
@@ -54,15 +61,23 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute
 
   const found = await step('ha', readCase, 2)
   if (found === 'unused') return { route: 'direct', warnings: [] }
-  if (found === 'stops-guests') return { route: 'through-ha', warnings: [] }
   if (found === 'no-quorum') return { route: 'with-node', warnings: [say('haWithoutQuorum')] }
   if (!shutdown.battery) refuseHarmfulDisarm(found)
+
+  // A manager that stays disarmed drops no service. An interrupted start may be about to arm it, though.
+  const staysDisarmed = found === 'frozen' || (found === 'ignoring' && shutdown.record.haChange !== 'disarmed')
+  if (!staysDisarmed) await step('ha', () => ignoreGuests(shutdown), 5)
 
   try {
     // A disarmed HA ignores a request for the other mode.
     if (found === 'frozen' || found === 'must-be-armed') await change('ha', armEffect(proxmox), 3)
-    if (found === 'must-be-armed') return { route: 'through-ha', warnings: [say('haArmed')] }
+    if (found === 'stops-guests' || found === 'must-be-armed') {
+      // Until then, HA would start a guest again that has shut down.
+      await waitForHa(shutdown, ({ requestState, crmState }) => requestState === 'ignored' && crmState !== undefined)
+      return { route: 'through-ha', warnings: found === 'must-be-armed' ? [say('haArmed')] : [] }
+    }
 
+    // The manager drops the services before it reads this request, which then closes the watchdogs at once.
     if (found !== 'ignoring') await disarm(shutdown)
     await waitUntilDisarmed(shutdown)
     return { route: 'direct', warnings: found === 'frozen' ? [say('haUnfrozen')] : [] }
@@ -75,6 +90,48 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute
   }
 }
 
+/**
+ * Only resources that are `started` are changed. The others keep no watchdog open, one in `error` refuses the change, and a node
+ * that boots would start an ignored guest with `onboot` that HA was to keep off.
+ */
+async function ignoreGuests(shutdown: ShutdownJob): Promise<void> {
+  const { context, record } = shutdown
+  const [states, entries, sparedVmid] = await Promise.all([
+    readHaStates(context.proxmox),
+    context.proxmox.haStatus(),
+    findSparedVmid(shutdown),
+  ])
+  const sidsInError = new Set(entries.filter(({ crmState }) => crmState === 'error').map(({ sid }) => sid))
+  const sids = [...states.keys()].filter(
+    (sid) => states.get(sid) === 'started' && !sidsInError.has(sid) && vmidOfSid(sid) !== sparedVmid,
+  )
+
+  record.ignoredSids = [...new Set([...(record.ignoredSids ?? []), ...sids])]
+  await shutdown.save()
+
+  // All writes take the same lock of the cluster, so sending them together would gain nothing.
+  let failureCount = 0
+  for (const sid of sids) {
+    try {
+      await context.change('ha', buildStateChange(context, { sid, from: 'started', to: 'ignored' }), vmidOfSid(sid))
+      failureCount = 0
+    } catch (error) {
+      if (!isFailedCall(error)) throw error
+      if (++failureCount >= failuresAllowed) return
+    }
+  }
+}
+
+/** Without `onboot`, only HA would start Quorum's own guest again. */
+async function findSparedVmid({ context, record }: ShutdownJob): Promise<number | undefined> {
+  const place = context.power.findOwnPlace(context.job.cluster)
+  const guest = record.guests.find(({ vmid }) => place.kind === 'guest' && vmid === place.vmid)
+  if (!guest?.isHaManaged) return undefined
+
+  const config = await bestEffort(context.proxmox.guestConfig(guest), 'in doubt HA keeps the guest')
+  return config?.onboot === '1' ? undefined : guest.vmid
+}
+
 /** HA takes requests in their order, so this may follow one to arm it at once. */
 async function disarm(shutdown: ShutdownJob): Promise<void> {
   const { proxmox, change } = shutdown.context
@@ -85,11 +142,12 @@ async function disarm(shutdown: ShutdownJob): Promise<void> {
 
 async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
   const { proxmox, until } = shutdown.context
-  const beganAtMs = Date.now()
+  const beganAtMs = performance.now()
 
   const check = async () => {
     await shutdown.refresh()
-    if (shutdown.battery && Date.now() - beganAtMs > disarmsWithinMs.battery) return 'late'
+    const batteryAllowsMs = isLastMinute(shutdown.battery) ? roundWithinMs : disarmsWithinMs.battery
+    if (shutdown.battery && performance.now() - beganAtMs > batteryAllowsMs) return 'late'
 
     return isDisarmedWith('ignore', await readArming(proxmox)) ? 'disarmed' : undefined
   }
@@ -101,20 +159,28 @@ async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
  * A node that loses quorum resets itself while HA still counts one of its guests as active. HA notes a stop up to two rounds after
  * the guest is off.
  */
-export async function waitUntilHaRests(shutdown: ShutdownJob): Promise<string[]> {
-  const { proxmox, until, say } = shutdown.context
-  const stopped = shutdown.record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds !== undefined)
-  const stoppedVmids = new Set(stopped.map(({ vmid }) => vmid))
+export function waitUntilHaRests(shutdown: ShutdownJob): Promise<void> {
+  return waitForHa(shutdown, ({ crmState }) => crmState === 'request_stop')
+}
 
-  const check = async () => {
-    const entries = await proxmox.haStatus()
-    const isStopping = entries.some(
-      ({ sid = '', crmState }) => crmState === 'request_stop' && stoppedVmids.has(vmidOfSid(sid)),
-    )
-    return isStopping ? undefined : 'rests'
+/** Waits while the open services become fewer and the battery lasts. What HA still holds then decides the order of the nodes. */
+async function waitForHa(shutdown: ShutdownJob, isOpen: (entry: HaEntry) => boolean): Promise<void> {
+  const { proxmox, until } = shutdown.context
+  let openCount = Number.POSITIVE_INFINITY
+  let stalledRounds = 0
+
+  const check = async (): Promise<'done' | undefined> => {
+    await shutdown.refresh()
+    const entries = await observe(proxmox.haStatus())
+    if (entries.isKnown) openCount = entries.value.filter(isOpen).length
+    return openCount === 0 ? 'done' : undefined
   }
-  const result = await until(check, { everyMs, withinMs: disarmsWithinMs.battery }).catch((error: unknown) => {
-    if (!isFailedCall(error)) throw error
-  })
-  return result === 'rests' ? [] : [say('haStillActive')]
+
+  while (stalledRounds < stalledRoundsAllowed) {
+    const earlierCount = openCount
+    const result = await until(check, { everyMs, withinMs: roundWithinMs })
+    if (result === 'done' || isLastMinute(shutdown.battery)) return
+
+    stalledRounds = openCount < earlierCount ? 0 : stalledRounds + 1
+  }
 }

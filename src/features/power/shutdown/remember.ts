@@ -1,4 +1,5 @@
 /** Writes down what `cluster start` has to put back. */
+import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { bestEffort } from '../../../core/evidence/observed.ts'
 import { findReplacedGuests } from '../../../core/guests/guest-identity.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -33,6 +34,7 @@ export async function openRecord(
 
   if (earlier && earlier.phase !== 'started') {
     record.haChange = earlier.haChange
+    record.ignoredSids = earlier.ignoredSids ?? []
     record.cephFlags = earlier.cephFlags
 
     if (isStillOwed(earlier)) {
@@ -58,6 +60,7 @@ export function isStillOwed({ phase, backByHandAtMs, orderedBy, beganAtMs }: Shu
 
 /** Adds the guests that run by now, and those that are off and are owed nothing. */
 function addGuests(record: ShutdownRecord, survey: GuestSurvey): void {
+  const ignoredSids = new Set(record.ignoredSids)
   const keptOff = new Set(record.offVmids)
   const guestsByVmid = new Map(record.guests.map((guest) => [guest.vmid, guest]))
   for (const { vmid, kind, name, node, startup, isHaManaged } of survey.running) {
@@ -65,7 +68,7 @@ function addGuests(record: ShutdownRecord, survey: GuestSurvey): void {
 
     // HA notes the request to stop a guest before the guest is off.
     const earlier = guestsByVmid.get(vmid)
-    const wasHaManaged = isHaManaged || earlier?.isHaManaged === true
+    const wasHaManaged = isHaManaged || earlier?.isHaManaged === true || ignoredSids.has(sidOf({ kind, vmid }))
     guestsByVmid.set(vmid, { ...earlier, vmid, kind, name, node, startup, isHaManaged: wasHaManaged })
   }
 

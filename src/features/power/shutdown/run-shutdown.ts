@@ -8,16 +8,17 @@ import type { Outcome } from '../../../core/worker.ts'
 import { expectClusterToStayOff, expectGuestsToStop } from '../expected-events.ts'
 import type { UpsReading } from '../power.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
-import { findForceAfterSeconds } from './battery.ts'
+import { findForceAfterSeconds, isPowerEnding } from './battery.ts'
 import { readMonitorNodes, setCephFlags } from './ceph-flags.ts'
 import { closeEarlierQuestion } from './force-question.ts'
+import { readNodePlan } from './node-plan.ts'
 import { describeEarlyEnd, describeShutdown } from './outcome.ts'
-import { type RunningGuest, surveyGuests } from './read-guests.ts'
+import { type RunningGuest, surveyGuests, takesRequests } from './read-guests.ts'
 import { type HaRoute, releaseHa, waitUntilHaRests } from './release-ha.ts'
 import { addLateGuests, openRecord } from './remember.ts'
 import { EndedEarly, type ShutdownContext, ShutdownJob } from './shutdown-job.ts'
 import { GuestStopper, type StoppedGuests } from './stop-guests.ts'
-import { NodeStopper, readNodeOrder, requireSameBoot, type SeenNode } from './stop-nodes.ts'
+import { NodeStopper, requireSameBoot, type SeenNode } from './stop-nodes.ts'
 
 /** The result of the step `remember`. */
 interface Beginning {
@@ -76,11 +77,12 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
     guard(() => stopGuests(shutdown, beginning, ha.route)),
   )
   const prepare = async () => {
-    const flagWarnings = await setCephFlags(shutdown)
-    return ha.route === 'through-ha' ? [...flagWarnings, ...(await waitUntilHaRests(shutdown))] : flagWarnings
+    if (ha.route === 'through-ha') await waitUntilHaRests(shutdown)
+    return setCephFlags(shutdown)
   }
   const lastWarnings = await step('ceph', guard(prepare))
-  const order = await step('nodes', () => readNodeOrder(shutdown, beginning.nodes))
+  const nodeNames = beginning.nodes.map(({ name }) => name)
+  const plan = await step('nodes', () => readNodePlan(shutdown, nodeNames, guests.leftVmids))
 
   const isWhole = record.id === job.id
   const measure = async (endedAtMs = Date.now()) => {
@@ -98,14 +100,15 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
   }
 
   await expectClusterToStayOff(context)
-  const nodes = new NodeStopper(shutdown, beginning.nodes, order)
+  const nodes = new NodeStopper(shutdown, beginning.nodes, plan)
   await nodes.commandAll({ mayFence: ha.route !== 'direct' })
   const ends = await step('down', () => nodes.readEnds(beginning.absentNodes ?? []))
 
   const hasRunningNode = Object.values(ends).some((end) => ['still-on', 'not-commanded', 'has-power'].includes(end))
   const durationMs = hasRunningNode ? undefined : await step('down', () => measure(nodes.downSinceMs), 2)
   const warnings = [...ha.warnings, ...guests.warnings, ...lastWarnings]
-  return describeShutdown(context, record, { ends, durationMs, warnings, leftVmids: guests.leftVmids })
+  const resettingNodes = nodes.listResettingNodes(ends)
+  return describeShutdown(context, record, { ends, resettingNodes, durationMs, warnings, leftVmids: guests.leftVmids })
 }
 
 /** Writes the record, or finds that of an earlier attempt. @throws EndedEarly */
@@ -123,7 +126,7 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   const isTakenBack = isResumed && (earlier.phase === 'starting' || earlier.phase === 'started')
   if (isTakenBack || (isResumed && new ShutdownJob(context, earlier).isStale)) throw new EndedEarly('stale')
 
-  const beginning = await step('remember', () => remember(context, earlier))
+  const beginning = await step('remember', () => remember(context, earlier, reading))
   const record = await power.readShutdown(job.cluster)
   if (record?.shown.job !== job.id) throw new EndedEarly('stale')
   if (isResumed) await requireSameBoot(context, beginning.nodes)
@@ -145,7 +148,11 @@ async function readFirstUps({ power, job, payload, until }: ShutdownContext): Pr
   return (await until(readAgain, { everyMs: 1000, withinMs: upsAnswersWithinMs })) ?? reading
 }
 
-async function remember(context: ShutdownContext, earlier: ShutdownRecord | undefined): Promise<Beginning> {
+async function remember(
+  context: ShutdownContext,
+  earlier: ShutdownRecord | undefined,
+  ups: UpsReading,
+): Promise<Beginning> {
   const { proxmox, payload, job } = context
   const beganAtMs = Date.now()
 
@@ -153,11 +160,14 @@ async function remember(context: ShutdownContext, earlier: ShutdownRecord | unde
   if (earlier?.shown.job === job.id && earlier.phase !== 'stopping') throw new EndedEarly('stale')
 
   const status = await proxmox.clusterStatus()
-  if (status.cluster?.quorate === false && payload.orderedBy === 'person') {
+  const lacksQuorum = status.cluster?.quorate === false
+  if (lacksQuorum && payload.orderedBy === 'person' && !isPowerEnding(ups)) {
     throw new Refused('no-quorum', { cluster: job.cluster })
   }
 
-  const online = listUpNodes(status.members)
+  // The switch of the cluster network may have gone with the mains, while each node still answers at its own address.
+  const answering = lacksQuorum ? await proxmox.reachableNodes({ timeoutMs }) : []
+  const online = [...new Set([...listUpNodes(status.members), ...answering])]
   const readTime = (name: string) =>
     bestEffort(proxmox.nodeTime(name, { timeoutMs }), 'the clock of another node will do')
   const [survey, monitors, times] = await Promise.all([
@@ -179,7 +189,7 @@ async function remember(context: ShutdownContext, earlier: ShutdownRecord | unde
   return {
     beganAtMs,
     nodes: online.map((name, index) => ({ name, atSeconds: times[index] ?? survey.atSeconds })),
-    absentNodes: listAbsentNodes(status.members),
+    absentNodes: listAbsentNodes(status.members).filter((name) => !online.includes(name)),
     runningVmids: survey.running.map(({ vmid }) => vmid),
   }
 }
@@ -197,7 +207,11 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
 
     const running = survey.running.filter(({ vmid }) => place.kind !== 'guest' || vmid !== place.vmid)
     const givenUp = new Set(result.leftVmids)
-    const due = running.filter((guest) => !givenUp.has(guest.vmid) && canBeAsked(guest, route))
+    const asked = new Set(record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds).map(({ vmid }) => vmid))
+    const hasBecomeFree = ({ vmid, sighting }: RunningGuest): boolean => !asked.has(vmid) && takesRequests({ sighting })
+    const due = running.filter(
+      (guest) => (!givenUp.has(guest.vmid) || hasBecomeFree(guest)) && canBeAsked(guest, route),
+    )
     if (due.length === 0 || pass > passesAllowed) {
       if (running.length > 0)
         result.warnings.push(context.say('leftToNodes', { guests: listNames(running, context.words) }))

@@ -1,21 +1,31 @@
 /** Stops guests in the reverse of their start order, across all nodes. */
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
+import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { listNames } from '../../../cluster/guests/selection.ts'
 import { LostJob, Refused } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/evidence/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { RecordedGuest } from '../shutdown-record.ts'
-import { defaultDownSeconds, findForceAfterSeconds, findGraceSeconds, hasTimeForOrder } from './battery.ts'
+import {
+  defaultDownSeconds,
+  findForceAfterSeconds,
+  findGraceSeconds,
+  hasTimeForOrder,
+  isLastMinute,
+} from './battery.ts'
 import { ForceQuestion } from './force-question.ts'
 import {
   abortBackups,
+  findStaleLocks,
+  findStopRound,
   type GuestStop,
+  isRefused,
   requestForce,
   requestShutdown,
   requestsAllowed,
   wasStoppedByForce,
 } from './guest-stop.ts'
-import { lookAtGuests, type RunningGuest } from './read-guests.ts'
+import { lookAtGuests, type RunningGuest, takesRequests } from './read-guests.ts'
 import type { HaRoute } from './release-ha.ts'
 import { EndedEarly, type ShutdownJob } from './shutdown-job.ts'
 import { requireSameBoot, type SeenNode } from './stop-nodes.ts'
@@ -44,7 +54,6 @@ const silenceAllowedMs = 120_000
 
 /** The rounds of the step `guests` are the passes, the question, the backups of each node, then ten for each VMID. */
 const firstBackupRound = 100
-const roundsPerGuest = 10
 
 /** One pass over the guests that run. Each poll reads them, decides whose turn it is, and sends what is due. */
 export class GuestStopper {
@@ -53,6 +62,8 @@ export class GuestStopper {
   readonly #question: ForceQuestion
   readonly #forceAfterSeconds: number
   readonly #abortedNodes = new Set<string>()
+  /** When HA has last stopped a guest, by node. Its other guests there may have waited for a worker until then. */
+  readonly #haProgressAtSeconds = new Map<string, number>()
   readonly #leftVmids: number[] = []
   readonly #warnings = new Set<string>()
   /** The groups whose turn has not come, the next one last. */
@@ -77,7 +88,7 @@ export class GuestStopper {
 
     const toStop = (guest: RunningGuest): GuestStop => ({
       guest,
-      round: guest.vmid * roundsPerGuest + 2 * pass,
+      round: findStopRound(guest.vmid, pass),
       isThroughHa: route === 'through-ha' && guest.haRequest !== undefined && guest.haRequest !== 'ignored',
       sighting: { state: 'running' },
       failedRequestCount: 0,
@@ -148,6 +159,9 @@ export class GuestStopper {
     const off = new Set(stops.filter(({ sighting }) => sighting.state === 'stopped'))
     this.#stopping = this.#stopping.filter((stop) => !off.has(stop))
     this.#offCount += off.size
+    for (const { guest, isThroughHa } of off) {
+      if (isThroughHa) this.#haProgressAtSeconds.set(guest.node, nowSeconds)
+    }
 
     const slow = [...off].filter((stop) => stop.forcedAtSeconds === undefined && this.#mayBeForced(stop, nowSeconds))
     await requestEach(slow, async (stop) => {
@@ -177,10 +191,14 @@ export class GuestStopper {
   async #beginGroups(nowSeconds: number): Promise<void> {
     const { battery, hasLostItsReason, context } = this.#shutdown
     const isHurried = battery !== undefined && !hasTimeForOrder(battery, this.#forceAfterSeconds)
-    if (hasLostItsReason || (this.#stopping.length > 0 && !isHurried)) return
+    // On battery a backup is aborted. Any other lock may last, and the next group does not wait for it.
+    const isGroupOpen = this.#stopping.some(
+      ({ sighting: { lock } }) => !battery || lock === undefined || lock === 'backup',
+    )
+    if (hasLostItsReason || (isGroupOpen && !isHurried)) return
 
     const groups = this.#waitingGroups.splice(isHurried ? 0 : -1)
-    const breaksOrder = groups.length > 1 || (groups.length > 0 && this.#stopping.length > 0)
+    const breaksOrder = groups.length > 1 || (groups.length > 0 && isGroupOpen)
     if (breaksOrder) this.#warnings.add(context.say('hurried'))
 
     const stops = groups.flat()
@@ -192,7 +210,10 @@ export class GuestStopper {
   async #requestShutdowns(nowSeconds: number): Promise<void> {
     const shutdown = this.#shutdown
     if (shutdown.hasLostItsReason) return
-    if (shutdown.battery) await this.#abortBackups()
+    if (shutdown.battery) {
+      this.#giveUp(await findStaleLocks(shutdown.context, this.#stopping))
+      await this.#abortBackups()
+    }
 
     const due = this.#stopping.filter(
       (stop) => !stop.request && stop.failedRequestCount < requestsAllowed && takesRequests(stop),
@@ -203,10 +224,17 @@ export class GuestStopper {
     for (const { guest, isThroughHa } of due) {
       const recorded = this.#recordedByVmid.get(guest.vmid)
       if (recorded) recorded.stoppedAtSeconds ??= nowSeconds
-      if (isThroughHa) shutdown.record.haChange = 'guests-stopped'
+      if (isThroughHa) this.#noteStopByHa(guest)
     }
     await shutdown.save()
     await requestEach(due, (stop) => requestShutdown(shutdown.context, stop, this.#findTimeoutSeconds(stop)))
+  }
+
+  /** The start must not take the state `stopped` for the wish of a person. */
+  #noteStopByHa(guest: RunningGuest): void {
+    const { record } = this.#shutdown
+    record.haChange = 'guests-stopped'
+    record.ignoredSids = (record.ignoredSids ?? []).filter((sid) => sid !== sidOf(guest))
   }
 
   async #abortBackups(): Promise<void> {
@@ -234,10 +262,12 @@ export class GuestStopper {
   #isLate(stop: GuestStop, nowSeconds: number): boolean {
     const { request, turnAtSeconds = nowSeconds, isThroughHa } = stop
     const { battery } = this.#shutdown
-    if (!battery && stop.failedRequestCount >= requestsAllowed) return true
+    if (isRefused(stop) || (!battery && stop.failedRequestCount >= requestsAllowed)) return true
 
     const timeoutSeconds = battery || !request ? this.#findTimeoutSeconds(stop) : request.timeoutSeconds
-    const waitedSeconds = nowSeconds - (request?.atSeconds ?? turnAtSeconds)
+    const followsHa = isThroughHa && !isLastMinute(battery)
+    const progressAtSeconds = followsHa ? this.#haProgressAtSeconds.get(stop.guest.node) : undefined
+    const waitedSeconds = nowSeconds - Math.max(request?.atSeconds ?? turnAtSeconds, progressAtSeconds ?? 0)
     return waitedSeconds >= timeoutSeconds + (isThroughHa ? haDelaySeconds : 0)
   }
 
@@ -292,6 +322,3 @@ export class GuestStopper {
     this.#stopping = this.#stopping.filter((stop) => !left.has(stop))
   }
 }
-
-/** Proxmox refuses to stop a guest while it is locked, such as by a backup or a migration. */
-const takesRequests = ({ sighting }: GuestStop): boolean => sighting.state === 'running' && sighting.lock === undefined

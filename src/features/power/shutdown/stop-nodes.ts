@@ -7,7 +7,8 @@ import { isAlive, judgeLiveness, listUpNodes } from '../../../core/evidence/node
 import { bestEffort, observe } from '../../../core/evidence/observed.ts'
 import type { Preference } from '../../../proxmox/http/endpoints.ts'
 import type { CallOptions } from '../../../proxmox/port.ts'
-import { type NodeOrder, orderNodes } from './node-order.ts'
+import { isLastMinute } from './battery.ts'
+import { type NodePlan, readWatchdogs } from './node-plan.ts'
 import { EndedEarly, isFailedCall, type ShutdownContext, type ShutdownJob } from './shutdown-job.ts'
 
 /** A node that was online when the job began, with the time on its own clock. */
@@ -48,6 +49,8 @@ const downWithinMs = 300_000
 /** A busy node misses a request, and one whose API is ending resets it. */
 const silentProbesNeeded = 3
 const everyMs = 500
+/** The round of the step `nodes` that stores which nodes are still exposed. It is above those of the nodes. */
+const exposedRound = 1000
 
 async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: Preference): Promise<NodeAnswer> {
   const options = { ...route, timeoutMs: probeTimeoutMs }
@@ -67,37 +70,20 @@ export async function requireSameBoot(context: ShutdownContext, nodes: readonly 
   if (answers.includes('booted')) throw new EndedEarly('stale')
 }
 
-export async function readNodeOrder(shutdown: ShutdownJob, nodes: readonly SeenNode[]): Promise<NodeOrder> {
-  const { proxmox, power, job } = shutdown.context
-  const { record } = shutdown
-  const directNodes = await proxmox.reachableNodes({ timeoutMs: probeTimeoutMs })
-
-  const place = power.findOwnPlace(job.cluster)
-  let ownNode: string | undefined
-  if (place.kind === 'node') ownNode = place.node
-  if (place.kind === 'guest') ownNode = record.guests.find(({ vmid }) => vmid === place.vmid)?.node
-
-  const places = nodes.map(({ name }) => ({
-    name,
-    isCephMonitor: record.nodes.some((node) => node.name === name && node.isCephMonitor),
-    isDirect: directNodes.includes(name),
-    runsQuorum: name.toLowerCase() === ownNode?.toLowerCase(),
-  }))
-  return orderNodes(places)
-}
-
 export class NodeStopper {
   /** When the last node fell silent or was reported off, if this process has watched that. */
   downSinceMs: number | undefined
   readonly #shutdown: ShutdownJob
   readonly #nodes: readonly SeenNode[]
-  readonly #order: NodeOrder
+  readonly #plan: NodePlan
   readonly #deliveries = new Map<string, Delivery>()
+  #exposedNodes: string[]
 
-  constructor(shutdown: ShutdownJob, nodes: readonly SeenNode[], order: NodeOrder) {
+  constructor(shutdown: ShutdownJob, nodes: readonly SeenNode[], plan: NodePlan) {
     this.#shutdown = shutdown
     this.#nodes = nodes
-    this.#order = order
+    this.#plan = plan
+    this.#exposedNodes = plan.watchdogs?.exposedNodes ?? []
   }
 
   /** @param mayFence HA is armed, so the nodes of later waves must not be left waiting without quorum */
@@ -107,21 +93,51 @@ export class NodeStopper {
     const readTime = () => shutdown.context.proxmox.nodeTime('localhost', { timeoutMs: probeTimeoutMs })
     const nowSeconds = (await bestEffort(readTime(), 'an earlier time also tells a later boot')) ?? record.seenAtSeconds
 
-    for (const [index, wave] of this.#order.waves.entries()) {
-      record.phase = 'down'
-      for (const node of record.nodes) {
-        if (!wave.includes(node.name)) continue
-        node.commandedAtMs ??= Date.now()
-        node.commandedAtSeconds ??= nowSeconds
-      }
-      await shutdown.save()
-
-      const nodes = this.#nodes.filter(({ name }) => wave.includes(name))
-      nodes.sort((a, b) => wave.indexOf(a.name) - wave.indexOf(b.name))
-      await Promise.all(nodes.map((node) => this.#command(node)))
-
-      if (index === 0 && (await this.#shouldWaitFor(wave, { mayFence }))) await this.#waitUntilGone(wave)
+    const { firstNodes = [], waves } = this.#plan
+    if (firstNodes.length > 0) {
+      await this.#commandWave(firstNodes, nowSeconds)
+      this.#exposedNodes = await shutdown.context.step('nodes', () => this.#keepQuorumFor(firstNodes), exposedRound)
     }
+
+    for (const [index, wave] of waves.entries()) {
+      await this.#commandWave(wave, nowSeconds)
+      if (index === 0 && (await this.#shouldWaitFor(wave, { mayFence })))
+        await this.#waitUntilGone(wave, firstWaveWithinMs)
+    }
+  }
+
+  async #commandWave(wave: readonly string[], nowSeconds: number): Promise<void> {
+    const { record } = this.#shutdown
+    record.phase = 'down'
+    for (const node of record.nodes) {
+      if (!wave.includes(node.name)) continue
+      node.commandedAtMs ??= Date.now()
+      node.commandedAtSeconds ??= nowSeconds
+    }
+    await this.#shutdown.save()
+
+    const nodes = this.#nodes.filter(({ name }) => wave.includes(name))
+    nodes.sort((a, b) => wave.indexOf(a.name) - wave.indexOf(b.name))
+    await Promise.all(nodes.map((node) => this.#command(node)))
+  }
+
+  /** @returns the nodes that are exposed afterwards. HA may have given them the guests of those that have left. */
+  async #keepQuorumFor(firstNodes: readonly string[]): Promise<string[]> {
+    const gone = await this.#waitUntilGone(firstNodes, downWithinMs)
+    const remaining = this.#nodes.map(({ name }) => name).filter((name) => !gone.includes(name))
+    return (await readWatchdogs(this.#shutdown, remaining, this.#exposedNodes)).exposedNodes
+  }
+
+  /** The nodes that their watchdog may reset. Silence does not rule that out, since a node is also silent while it boots. */
+  listResettingNodes(ends: Record<string, NodeEnd>): string[] {
+    const armedNodes = this.#plan.watchdogs?.armedNodes ?? []
+    const mayReset = ([name, end]: [string, NodeEnd]): boolean => {
+      if (this.#exposedNodes.includes(name)) return end !== 'off'
+      return armedNodes.includes(name) && ['not-commanded', 'still-on', 'booted'].includes(end)
+    }
+    return Object.entries(ends)
+      .filter(mayReset)
+      .map(([name]) => name)
   }
 
   /** Waits until no node shows life, and says what is known of each. */
@@ -165,7 +181,7 @@ export class NodeStopper {
     }
 
     if (delivery !== 'accepted') return 'unknown'
-    return this.#order.indirectNodes.includes(name) ? 'unseen' : 'silent'
+    return this.#plan.indirectNodes.includes(name) ? 'unseen' : 'silent'
   }
 
   /** A node that has only lost corosync still runs its guests. */
@@ -180,7 +196,7 @@ export class NodeStopper {
   }
 
   #findGateway(name: string): string | undefined {
-    return this.#order.indirectNodes.includes(name) ? this.#order.gateway : undefined
+    return this.#plan.indirectNodes.includes(name) ? this.#plan.gateway : undefined
   }
 
   #probe(node: SeenNode): Promise<NodeAnswer> {
@@ -229,28 +245,32 @@ export class NodeStopper {
     const { record, battery, context } = this.#shutdown
     const monitors = record.nodes.filter(({ isCephMonitor }) => isCephMonitor)
     if (monitors.length === 0 || monitors.some(({ name }) => wave.includes(name))) return false
-    if (this.#order.waves.length === 1 || battery?.isBatteryLow) return false
+    if (this.#plan.waves.length === 1 || battery?.isBatteryLow) return false
     if (!mayFence) return true
 
     const votes = await observe(context.proxmox.corosyncNodes({ timeoutMs: probeTimeoutMs }))
     if (!votes.isKnown) return false
 
-    const staying = votes.value.filter(
-      ({ name }) => !wave.includes(name) && this.#nodes.some((node) => node.name === name),
-    )
+    const laterNodes = this.#plan.waves.slice(1).flat()
+    const staying = votes.value.filter(({ name }) => laterNodes.includes(name))
     // The one more vote is that of a QDevice, which may be gone with the mains.
     return 2 * sumVotes(staying) > sumVotes(votes.value) + 1
   }
 
-  async #waitUntilGone(wave: readonly string[]): Promise<void> {
-    const { proxmox, until } = this.#shutdown.context
+  /** @returns the nodes that were seen to leave the cluster before the time or the battery ran out */
+  async #waitUntilGone(wave: readonly string[], withinMs: number): Promise<string[]> {
+    const shutdown = this.#shutdown
+    const { proxmox, until } = shutdown.context
     const leaving = wave.filter((name) => this.#deliveries.get(name) !== 'failed')
+    let gone: string[] = []
 
-    const check = async () => {
+    const check = async (): Promise<'over' | undefined> => {
+      await shutdown.refresh()
       const status = await observe(proxmox.clusterStatus({ avoid: wave, timeoutMs: probeTimeoutMs }))
-      if (!status.isKnown) return undefined
-      return listUpNodes(status.value.members).some((name) => leaving.includes(name)) ? undefined : 'gone'
+      if (status.isKnown) gone = leaving.filter((name) => !listUpNodes(status.value.members).includes(name))
+      return gone.length === leaving.length || isLastMinute(shutdown.battery) ? 'over' : undefined
     }
-    await until(check, { everyMs, withinMs: firstWaveWithinMs })
+    await until(check, { everyMs, withinMs })
+    return gone
   }
 }

@@ -6,6 +6,7 @@ import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents } from '../../../core/guests/guest-history.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
+import { readHaStates } from '../shutdown/ha-states.ts'
 import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
 import type { CephResult } from './ceph.ts'
 import { type StartContext, waitUntil } from './context.ts'
@@ -13,9 +14,12 @@ import { listGuestsOfReturnedNodes, returnDisplacedGuests } from './displaced-gu
 import { concernsOneGuest, describeGuestError, startGuest } from './guest-power.ts'
 import { type FindMissingStorage, watchStorages } from './storages.ts'
 
-/** Why a guest was not started. `gone`: it was deleted, and its VMID may be another guest's by now. */
+/**
+ * Why a guest was not started. `gone`: it was deleted, and its VMID may be another guest's by now. `kept-off`: somebody has
+ * told HA since to keep it off.
+ */
 export type Obstacle =
-  | { vmid: number; kind: 'gone' }
+  | { vmid: number; kind: 'gone' | 'kept-off' }
   | { vmid: number; kind: 'node-off'; node: string }
   | { vmid: number; kind: 'no-storage'; storage: string }
   | { vmid: number; kind: 'failed'; why: string }
@@ -41,7 +45,13 @@ export async function startGuests(
   const goneVmids = await findGoneGuests(proxmox, record)
   const obstacles = [...goneVmids].map((vmid): Obstacle => ({ vmid, kind: 'gone' }))
 
-  const guests = record.guests.filter(({ vmid }) => !goneVmids.has(vmid))
+  const keptOffVmids = await readKeptOff(proxmox, record)
+  const existing = record.guests.filter(({ vmid }) => !goneVmids.has(vmid))
+  for (const { vmid } of existing) {
+    if (keptOffVmids.has(vmid)) obstacles.push({ vmid, kind: 'kept-off' })
+  }
+
+  const guests = existing.filter(({ vmid }) => !keptOffVmids.has(vmid))
   await returnDisplacedGuests(context, listGuestsOfReturnedNodes({ ...record, guests }, missingNodes))
 
   const findMissingStorage = await watchStorages(context, ceph)
@@ -64,9 +74,17 @@ async function findGoneGuests(proxmox: Proxmox, { guests, seenAtSeconds }: Shutd
   return new Set(listVmids(guests.filter((guest) => !isSame(guest))))
 }
 
+/** Starting one of these guests would set its resource to `started`. */
+async function readKeptOff(proxmox: Proxmox, { ignoredSids = [] }: ShutdownRecord): Promise<Set<number>> {
+  if (ignoredSids.length === 0) return new Set()
+
+  const states = await readHaStates(proxmox)
+  return new Set(ignoredSids.filter((sid) => ['stopped', 'disabled'].includes(states.get(sid) ?? '')).map(vmidOfSid))
+}
+
 export const listVmids = (guests: readonly { vmid: number }[]): number[] => guests.map(({ vmid }) => vmid)
 
-/** The guests that a shutdown before Proxmox VE 9.2 has left in the HA state `stopped`. */
+/** The guests that a shutdown through HA has left in the HA state `stopped`. */
 export async function readStoppedByHa(proxmox: Proxmox, { haChange }: ShutdownRecord): Promise<Set<number>> {
   if (haChange !== 'guests-stopped') return new Set()
 

@@ -1,12 +1,14 @@
 /** Gives the guests back to HA. That comes last, because HA ignores the start order and recovers the guests of missing nodes. */
-import { sidOf } from '../../../cluster/guests/ha-state.ts'
-import { armEffect, readArming } from '../../../cluster/ha/arming.ts'
+import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { armEffect, findArming, readArming } from '../../../cluster/ha/arming.ts'
+import { buildStateChange, readHaStates } from '../shutdown/ha-states.ts'
 import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
 import { requirePower, type StartContext, waitUntil } from './context.ts'
+import { concernsOneGuest } from './guest-power.ts'
 import { listVmids, type Obstacle, readStoppedByHa } from './guests.ts'
 
 /**
- * `untouched`: the shutdown has not changed it, or somebody has disarmed it again. `restored`: before 9.2, its guests are to run again.
+ * `untouched`: the shutdown has not changed it, or somebody has disarmed it again. `restored`: it stayed armed, and its guests are to run again.
  * `held`: it is left as it is, because it would put guests without their storage into the state `error`.
  */
 export type HaResult = 'untouched' | 'armed' | 'not-armed-yet' | 'restored' | 'held'
@@ -19,13 +21,16 @@ export async function restoreHa(
   record: ShutdownRecord,
   obstacles: readonly Obstacle[],
 ): Promise<HaResult> {
-  if (record.haChange === 'none') return 'untouched'
+  if (record.haChange === 'none' && !record.ignoredSids?.length) return 'untouched'
   await requirePower(context)
 
   const listManaged = (kind: Obstacle['kind']): RecordedGuest[] => {
     const vmids = new Set(listVmids(obstacles.filter((obstacle) => obstacle.kind === kind)))
     return record.guests.filter(({ vmid, isHaManaged }) => isHaManaged && vmids.has(vmid))
   }
+
+  await endIgnoring(context, record, obstacles)
+  if (record.haChange === 'none') return 'restored'
 
   if (record.haChange === 'guests-stopped') {
     await requestStarts(context, record, listManaged('node-off'))
@@ -39,6 +44,59 @@ export async function restoreHa(
   const effect = armEffect(context.proxmox)
   await context.change('ha', effect, 2)
   return (await waitUntil(context, effect.isDone, armsWithinMs)) ? 'armed' : 'not-armed-yet'
+}
+
+/** The ignored resources of the record, without those whose guest has one of these obstacles. */
+function listSidsWithout(
+  { ignoredSids = [] }: ShutdownRecord,
+  obstacles: readonly Obstacle[],
+  kinds: readonly Obstacle['kind'][],
+): string[] {
+  const vmids = new Set(listVmids(obstacles.filter(({ kind }) => kinds.includes(kind))))
+  return ignoredSids.filter((sid) => !vmids.has(vmidOfSid(sid)))
+}
+
+/** A resource that somebody has removed, or set to another state, stays as it is. */
+async function endIgnoring(
+  context: StartContext,
+  record: ShutdownRecord,
+  obstacles: readonly Obstacle[],
+): Promise<void> {
+  const sids = listSidsWithout(record, obstacles, ['gone', 'no-storage'])
+  if (sids.length === 0) return
+
+  const states = await readHaStates(context.proxmox)
+  for (const sid of sids.filter((sid) => states.get(sid) === 'ignored')) {
+    const effect = buildStateChange(context, { sid, from: 'ignored', to: 'started' })
+    await context.change('ha', effect, vmidOfSid(sid)).catch((error: unknown) => {
+      if (!concernsOneGuest(error)) throw error
+    })
+  }
+}
+
+/** Waits until the manager has taken up the resources again. @returns those that are still ignored, or that it has not taken up */
+export async function readUnmanagedSids(
+  context: StartContext,
+  record: ShutdownRecord,
+  obstacles: readonly Obstacle[],
+): Promise<string[]> {
+  const sids = new Set(listSidsWithout(record, obstacles, ['gone']))
+  if (sids.size === 0) return []
+
+  let unmanaged: string[] = []
+  const hasSettled = async (): Promise<boolean> => {
+    const entries = await context.proxmox.haStatus()
+    const own = entries.filter(({ sid = '' }) => sids.has(sid))
+    const ignored = own.filter(({ requestState }) => requestState === 'ignored')
+    // A disarmed manager takes up nothing.
+    const isArmed = findArming(entries).mode === undefined
+    const queued = own.filter(({ state }) => isArmed && state === 'queued')
+
+    unmanaged = [...ignored, ...queued].flatMap(({ sid }) => sid ?? [])
+    return queued.length === 0
+  }
+  await waitUntil(context, hasSettled, armsWithinMs)
+  return unmanaged
 }
 
 /** A guest cannot be started through a node that is off, but HA can be told to run it. */

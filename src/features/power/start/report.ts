@@ -18,7 +18,7 @@ import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
 import type { CephResult } from './ceph.ts'
 import { type StartContext, waitUntil } from './context.ts'
 import { listVmids, type Obstacle } from './guests.ts'
-import type { HaResult } from './ha.ts'
+import { type HaResult, readUnmanagedSids } from './ha.ts'
 
 /** What the steps of a start have stored. */
 export interface StepResults {
@@ -39,6 +39,9 @@ export interface StartReport extends Pick<StepResults, 'missingNodes' | 'ceph' |
   /** Without an obstacle, a guest was started and does not run. */
   notRunning: (RecordedGuest & { obstacle: Obstacle | undefined; seen?: JudgedGuest | undefined })[]
   gone: RecordedGuest[]
+  keptOff: RecordedGuest[]
+  /** The resources that the shutdown has set to `ignored`, and that HA does not manage again yet. */
+  unmanagedSids: string[]
   /** These run on another node than before the shutdown. */
   moved: { name: string; node: string }[]
   stoppedAgain: UnwantedGuest[]
@@ -61,6 +64,8 @@ export async function readReport(
   const { missingNodes, ceph, ha, obstacles, unwanted } = results
   const isUnread = ({ status, node }: Guest): boolean => status === 'unknown' && !missingNodes.includes(node)
 
+  const unmanagedSids = await readUnmanagedSids(context, record, obstacles)
+
   let guests = new Map<number, JudgedGuest>()
   const haveSettled = async (): Promise<boolean> => {
     guests = await readConditions(proxmox, [...listVmids(record.guests), ...record.offVmids])
@@ -73,7 +78,8 @@ export async function readReport(
   const isGone = ({ vmid }: RecordedGuest): boolean => !guests.has(vmid) || obstacleByVmid.get(vmid)?.kind === 'gone'
   const runs = ({ vmid }: { vmid: number }): boolean => guests.get(vmid)?.condition === 'works'
   const hasMoved = ({ vmid, node }: RecordedGuest): boolean => guests.get(vmid)?.node !== node
-  const existing = record.guests.filter((guest) => !isGone(guest))
+  const isKeptOff = ({ vmid }: RecordedGuest): boolean => obstacleByVmid.get(vmid)?.kind === 'kept-off'
+  const existing = record.guests.filter((guest) => !isGone(guest) && !isKeptOff(guest))
   const running = existing.filter(runs)
   const notRunning = existing.filter((guest) => !runs(guest))
 
@@ -88,6 +94,8 @@ export async function readReport(
       seen: guests.get(guest.vmid),
     })),
     gone: record.guests.filter(isGone),
+    keptOff: record.guests.filter(isKeptOff),
+    unmanagedSids,
     moved: running.filter(hasMoved).map(({ vmid }) => guests.get(vmid)!),
     stoppedAgain: unwanted.filter(({ vmid }) => guests.get(vmid)?.status === 'stopped'),
     stillRunning: unwanted.filter(({ vmid }) => hasProcess(guests.get(vmid))),
@@ -149,11 +157,13 @@ export function findOwed(record: ShutdownRecord, report: StartReport): Partial<S
   return {
     guests,
     haChange,
+    ignoredSids: report.unmanagedSids,
     offVmids: report.offVmidsOfMissingNodes,
     phase: isUnfinished(report) ? 'starting' : 'started',
   }
 }
 
-export function isUnfinished({ missingNodes, notRunning, ceph, ha }: StartReport): boolean {
+export function isUnfinished({ missingNodes, notRunning, ceph, ha, unmanagedSids }: StartReport): boolean {
+  if (unmanagedSids.length > 0) return true
   return missingNodes.length > 0 || notRunning.length > 0 || ceph.keptFlags.length > 0 || isHaPending(ha)
 }

@@ -25,6 +25,7 @@ export function describeReport(report: StartReport, writer: Writer): Outcome {
     fields: [
       ...describeRestored(report, writer),
       ...optionalField(say('stoppedAgain'), listNames(report.stoppedAgain, words)),
+      ...optionalField(say('keptOff'), listNames(report.keptOff, words)),
       ...optionalField(say('moved'), listNames(moved, words)),
       ...optionalField(say('forced'), listNames(forced, words)),
       ...describeDowntimes(report.running, writer),
@@ -94,7 +95,7 @@ function warnOfGuests({ notRunning, gone, stillRunning, unread, ha }: StartRepor
   return warnings
 }
 
-function warnOfCluster({ missingNodes, ceph, ha }: StartReport, { say }: Writer): string[] {
+function warnOfCluster({ missingNodes, ceph, ha, unmanagedSids }: StartReport, { say, words }: Writer): string[] {
   const nodes = missingNodes.join(', ')
   const flags = ceph.keptFlags.join(', ')
 
@@ -106,6 +107,8 @@ function warnOfCluster({ missingNodes, ceph, ha }: StartReport, { say }: Writer)
   if (isNooutKept) warnings.push(say('nooutKept', { nodes }))
   else if (flags !== '') warnings.push(say('flagsKept', { flags }))
 
+  const unmanaged = unmanagedSids.map((name) => ({ name }))
+  if (unmanaged.length > 0) warnings.push(say('haUnmanaged', { names: listNames(unmanaged, words) }))
   if (ha === 'held') warnings.push(say('haHeld'))
   if (ha === 'not-armed-yet') warnings.push(say('haNotArmed'))
   return warnings

@@ -33,6 +33,7 @@ const en = {
     flagsCleared: 'It serves its data. Flags cleared: {flags}.',
     haArmed: 'Armed again.',
     stoppedAgain: 'Shut down again (off before, started at boot)',
+    keptOff: 'Not started (stopped or disabled in HA since)',
     moved: 'Now on another node',
     forced: 'Stopped by force at the shutdown',
 
@@ -53,6 +54,7 @@ const en = {
     nooutKept:
       'The Ceph flag noout stays set, so that Ceph does not rebuild the data of {nodes} elsewhere. If that is what you want, run on a node: `pvesh set /cluster/ceph/flags/noout --value 0`',
     haHeld: 'HA stays disarmed, because it cannot start guests without their storage. Until then it recovers no guest.',
+    haUnmanaged: 'HA does not manage these again yet, so it would not recover them: {names}. See: `ha status`',
     haNotArmed: 'HA was asked to arm and has not done it yet. See: `ha status`',
 
     guest: 'Guest',
@@ -110,6 +112,7 @@ const es: Same<typeof en> = {
     flagsCleared: 'Entrega sus datos. Indicadores quitados: {flags}.',
     haArmed: 'Armada de nuevo.',
     stoppedAgain: 'Apagados de nuevo (estaban apagados y el arranque los inició)',
+    keptOff: 'Sin iniciar (detenidos o desactivados después en HA)',
     moved: 'Ahora en otro nodo',
     forced: 'Detenidos a la fuerza en el apagado',
 
@@ -132,6 +135,7 @@ const es: Same<typeof en> = {
       'El indicador noout de Ceph sigue activo, para que Ceph no reconstruya los datos de {nodes} en otros nodos. Si quieres que lo haga, ejecuta en un nodo: `pvesh set /cluster/ceph/flags/noout --value 0`',
     haHeld:
       'HA sigue desarmada, porque no puede iniciar guests sin su almacenamiento. Mientras tanto no recupera ningún guest.',
+    haUnmanaged: 'HA todavía no vuelve a administrarlos, así que no los recuperaría: {names}. Mira: `ha status`',
     haNotArmed: 'Se pidió armar HA y todavía no ocurrió. Mira: `ha status`',
 
     guest: 'Guest',

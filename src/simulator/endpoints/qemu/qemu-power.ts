@@ -141,7 +141,7 @@ function shutdown(ctx: Context): Json {
   const { vmid } = ctx
   checkRootOnly(ctx, 'skiplock', 'keepActive')
 
-  const isPaused = ctx.node.processes.get(vmid)?.qmpstatus === 'paused'
+  const isPaused = ['paused', 'prelaunch', 'suspended'].includes(ctx.node.processes.get(vmid)?.qmpstatus ?? '')
   const force = ctx.flag('forceStop')
   if (isPaused && !force) throw fail('VM is paused - cannot shutdown')
 

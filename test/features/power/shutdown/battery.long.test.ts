@@ -72,7 +72,7 @@ describe('on battery', () => {
     expect(site.listKilled()).toEqual([])
   })
 
-  test('a node without quorum is refused to a person, and shut down for the UPS', async () => {
+  test('a node without quorum is refused to a person on mains, and shut down for the UPS', async () => {
     const { harness, cluster, site, installation, order, waitUntilOff } = await openSite()
     const job = await order('ups')
     await harness.proxmox.disarmHa('ignore')

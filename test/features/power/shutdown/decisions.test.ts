@@ -3,7 +3,9 @@ import type { UpsStatus } from '../../../../src/features/power/power.ts'
 import { findGraceSeconds, hasTimeForOrder } from '../../../../src/features/power/shutdown/battery.ts'
 import { type NodePlace, orderNodes } from '../../../../src/features/power/shutdown/node-order.ts'
 import { isStillOwed } from '../../../../src/features/power/shutdown/remember.ts'
+import { chooseFirstNodes, judgeWatchdogs } from '../../../../src/features/power/shutdown/watchdogs.ts'
 import type { ShutdownRecord } from '../../../../src/features/power/shutdown-record.ts'
+import type { HaEntry } from '../../../../src/proxmox/port.ts'
 
 const node = (name: string, place: Partial<NodePlace> = {}): NodePlace => ({
   name,
@@ -62,4 +64,37 @@ test('the guests of a record are owed no start once people run the cluster again
   expect(isOwed({ backByHandAtMs: 1 })).toBe(false)
   expect(isOwed({ backByHandAtMs: 1, orderedBy: 'ups' })).toBe(true)
   expect(isOwed({ backByHandAtMs: 1, orderedBy: 'ups', beganAtMs: 0 })).toBe(false)
+})
+
+describe('the nodes that need quorum until they are off', () => {
+  const names = ['a', 'b', 'c']
+  const entry = (fields: Partial<HaEntry>) => ({ node: 'a', ...fields }) as HaEntry
+  const services = (count: number, crmState: string) =>
+    Array.from({ length: count }, () => entry({ type: 'service', crmState }))
+  const lrm = (word: string) => entry({ type: 'lrm', status: `a (${word}, Mon Dec 28 07:00:00 2026)` })
+  const disarmed = entry({ type: 'fencing', armedState: 'disarmed' })
+
+  test.each([
+    { has: 'a service that is still stopping', entries: services(1, 'request_stop'), exposed: ['a'] },
+    { has: 'a service in an unfamiliar state', entries: services(1, 'new'), exposed: ['a'] },
+    { has: 'only stopped services', entries: [lrm('active'), ...services(70, 'stopped')], exposed: [] },
+    { has: 'a watchdog and a guest left', entries: [lrm('active')], slowNodes: ['a'], exposed: ['a'] },
+    { has: 'no watchdog and a guest left', entries: [lrm('idle')], slowNodes: ['a'], exposed: [] },
+    { has: '32 disarmed services', entries: [disarmed, ...services(32, 'started')], exposed: [] },
+    { has: '33 disarmed services', entries: [disarmed, ...services(33, 'started')], exposed: ['a'] },
+    { has: '9 of them and one worker', entries: [disarmed, ...services(9, 'started')], maxWorkers: 1, exposed: ['a'] },
+  ])('a node with $has', ({ entries, slowNodes = [], maxWorkers, exposed }) => {
+    expect(judgeWatchdogs(names, { entries, slowNodes, maxWorkers }).exposedNodes).toEqual(exposed)
+  })
+
+  test.each([
+    { exposed: ['a', 'b'], first: ['a', 'b'] },
+    { exposed: ['a', 'b', 'c'], first: ['a'] },
+    { exposed: ['a', 'b'], needed: ['a'], first: ['b'] },
+    { exposed: ['a'], offline: 'c', first: ['a'] },
+    { exposed: ['a', 'b'], offline: 'c', first: [] },
+  ])('of $exposed, $first go first without taking quorum from another', ({ exposed, needed = [], offline, first }) => {
+    const members = names.map((name) => ({ name, online: name !== offline }))
+    expect(chooseFirstNodes(exposed, needed, { quorate: true, members, votes: [] })).toEqual(first)
+  })
 })

@@ -3,13 +3,13 @@ import { nodeByName } from '../../../../src/simulator/model.ts'
 import { cutPower } from '../../../../src/simulator/power.ts'
 import { onBattery, openSite, textOf } from './site.ts'
 
-test('the plan says what is unknown, what HA forces before 9.2, and what happens to Quorum', async () => {
+test('the plan says what is unknown, what becomes of HA, and what happens to Quorum', async () => {
   const { harness } = await openSite('8.4')
 
   const plan = textOf(await harness.say('cluster shutdown', 'admin'))
   expect(plan).toContain('Never measured')
   expect(plan).toContain('set runsQuorumOn')
-  expect(plan).toContain('In HA: ldap, db, web, proxy.')
+  expect(plan).toContain('Its started guests are to be set to ignored')
   expect(await harness.say('cluster shutdown', 'operator')).toMatchObject({ state: 'refused' })
 
   harness.power.ownPlace = { kind: 'guest', vmid: 101 }

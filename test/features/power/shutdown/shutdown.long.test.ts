@@ -19,9 +19,9 @@ function groupLike(names: string[]): string[][] {
 }
 
 describe.each([
-  { pve: '9.2', haChange: 'disarmed', requested: 'started' },
-  { pve: '8.4', haChange: 'guests-stopped', requested: 'stopped' },
-] as const)('on $pve', ({ pve, haChange, requested }) => {
+  { pve: '9.2', haChange: 'disarmed' },
+  { pve: '8.4', haChange: 'none' },
+] as const)('on $pve', ({ pve, haChange }) => {
   test('guests stop in reverse order across nodes, then all nodes, and nothing is killed or reset', async () => {
     const { site, shutDown, waitUntilOff, readRecord } = await openSite(pve)
 
@@ -36,7 +36,10 @@ describe.each([
     expect(textOf(card)).toContain('pve3: no longer answers')
     expect(groupLike(site.listNames('shut-down'))).toEqual(stopGroups)
     expect([site.listKilled(), site.resetNodes]).toEqual([[], []])
-    expect(site.describe()).toMatchObject({ cephFlags: ['noout', 'norebalance'], ha: { 'vm:101': { requested } } })
+    expect(site.describe()).toMatchObject({
+      cephFlags: ['noout', 'norebalance'],
+      ha: { 'vm:101': { requested: 'ignored' } },
+    })
 
     const record = await readRecord()
     expect(record).toMatchObject({ phase: 'down', haChange, cephFlags: ['noout'], offVmids: [110, 111] })
@@ -53,13 +56,16 @@ test('a worker that is killed at each of its writes sends each change once', asy
   const { calls, processCount } = await shutDown('person', { crashes: true })
 
   expect(processCount).toBeGreaterThan(40)
-  const counts = ['disarmHa', 'guestPower', 'setCephFlag', 'hostPower'].map((name) => countOf(calls, name))
-  expect(counts).toEqual([1, 10, 1, 3])
+  const counts = ['updateHaResource', 'disarmHa', 'guestPower', 'setCephFlag', 'hostPower'].map((name) =>
+    countOf(calls, name),
+  )
+  expect(counts).toEqual([4, 1, 10, 1, 3])
   await waitUntilOff()
   expect([site.listKilled(), site.resetNodes]).toEqual([[], []])
   expect(await readRecord()).toMatchObject({
     phase: 'down',
     haChange: 'disarmed',
+    ignoredSids: ['ct:106', 'vm:101', 'vm:102', 'vm:105'],
     cephFlags: ['noout'],
     offVmids: [110, 111],
   })
@@ -139,11 +145,10 @@ describe('a guest that ignores the shutdown', () => {
   })
 })
 
-test('a paused VM is asked about at once, with the reason of Proxmox', async () => {
-  const { harness, cluster, installation, order } = await openSite()
-  const build = { node: 'pve3', kind: 'qemu', vmid: 108 } as const
-  await harness.proxmox.guestPower(build, 'suspend')
-  await cluster.clock.advance(10)
+test('a VM with an I/O error is asked about at once', async () => {
+  const { site, cluster, installation, order } = await openSite()
+  site.halt('build', 'io-error')
+  await cluster.clock.advance(20)
   const job = await order()
 
   const ending = installation.runToEnd(job, { crashes: false })
@@ -151,7 +156,7 @@ test('a paused VM is asked about at once, with the reason of Proxmox', async () 
   await installation.jobService.cancel(job.id, 'web:admin')
   await ending
 
-  expect(textOf(question.message)).toMatch(/VM 108 \(build\): Proxmox refused its shutdown: .*paused/)
+  expect(textOf(question.message)).toMatch(/VM 108 \(build\): Its state is io-error/)
 })
 
 describe('the nodes', () => {

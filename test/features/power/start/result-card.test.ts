@@ -31,6 +31,8 @@ const emptyReport: StartReport = {
   moved: [],
   notRunning: [],
   gone: [],
+  keptOff: [],
+  unmanagedSids: [],
   stoppedAgain: [],
   stillRunning: [],
   unread: [],

@@ -1,0 +1,82 @@
+/** Reads what decides the order of the nodes: Ceph's monitors, Quorum's own way to each node, and the watchdogs of HA. */
+import { readVoters } from '../../../cluster/ha/voters.ts'
+import { probeTimeoutMs } from '../../../cluster/nodes/node-probe.ts'
+import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+import { type NodeOrder, orderNodes } from './node-order.ts'
+import type { ShutdownJob } from './shutdown-job.ts'
+import { chooseFirstNodes, judgeWatchdogs, keepsQuorumWithout, type Watchdogs } from './watchdogs.ts'
+
+/** The result of the step `nodes`. Earlier releases stored only the order. */
+export interface NodePlan extends NodeOrder {
+  watchdogs?: Watchdogs
+  /** These go before the waves, and are waited for. */
+  firstNodes?: string[]
+}
+
+const options = { timeoutMs: probeTimeoutMs }
+const haAnswersWithinMs = 10_000
+
+/** @param leftVmids the guests that may still run */
+export async function readNodePlan(
+  shutdown: ShutdownJob,
+  nodes: readonly string[],
+  leftVmids: readonly number[],
+): Promise<NodePlan> {
+  const { proxmox, power, job } = shutdown.context
+  const { record } = shutdown
+  const slowNodes = record.guests.filter(({ vmid }) => leftVmids.includes(vmid)).map(({ node }) => node)
+  const [directNodes, watchdogs] = await Promise.all([
+    proxmox.reachableNodes(options),
+    readWatchdogs(shutdown, nodes, slowNodes),
+  ])
+
+  const place = power.findOwnPlace(job.cluster)
+  let ownNode: string | undefined
+  if (place.kind === 'node') ownNode = place.node
+  if (place.kind === 'guest') ownNode = record.guests.find(({ vmid }) => vmid === place.vmid)?.node
+
+  const places = nodes.map((name) => ({
+    name,
+    isCephMonitor: record.nodes.some((node) => node.name === name && node.isCephMonitor),
+    isDirect: directNodes.includes(name),
+    runsQuorum: name.toLowerCase() === ownNode?.toLowerCase(),
+  }))
+  const order = orderNodes(places)
+  if (watchdogs.exposedNodes.length === 0) return { ...order, watchdogs }
+
+  const voters = await observe(readVoters(proxmox, options))
+  if (!voters.isKnown) return { ...order, watchdogs }
+
+  const listOthers = (node: string): string[] => nodes.filter((other) => other !== node)
+  const exposedNodes = watchdogs.exposedNodes.filter((node) => !keepsQuorumWithout(listOthers(node), voters.value))
+  const neededNodes = places
+    .filter(({ name, runsQuorum }) => runsQuorum || (name === order.gateway && order.indirectNodes.length > 0))
+    .map(({ name }) => name)
+
+  const firstNodes = chooseFirstNodes(exposedNodes, neededNodes, voters.value)
+  const waves = order.waves.map((wave) => wave.filter((name) => !firstNodes.includes(name)))
+  return {
+    ...order,
+    waves: waves.filter((wave) => wave.length > 0),
+    firstNodes,
+    watchdogs: { ...watchdogs, exposedNodes },
+  }
+}
+
+/** If HA does not answer, every node counts as exposed. */
+export async function readWatchdogs(
+  { context: { proxmox, until } }: ShutdownJob,
+  nodes: readonly string[],
+  slowNodes: readonly string[],
+): Promise<Watchdogs> {
+  const [entries, settings] = await Promise.all([
+    until(() => bestEffort(proxmox.haStatus(options), 'it is asked again'), {
+      everyMs: 500,
+      withinMs: haAnswersWithinMs,
+    }),
+    bestEffort(proxmox.clusterOptions(options), 'few clusters set max_workers'),
+  ])
+  if (!entries) return { armedNodes: [...nodes], exposedNodes: [...nodes] }
+
+  return judgeWatchdogs(nodes, { entries, maxWorkers: settings?.maxWorkers, slowNodes })
+}
