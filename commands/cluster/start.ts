@@ -46,6 +46,7 @@ const en = {
     clickPower: 'Power on the nodes, those with a Ceph monitor first',
     clickFlags: 'Ceph > OSD > Manage Global Flags: clear the flags of the shutdown',
     clickGuests: 'Start the guests that ran, in their start order',
+    clickStates: 'Datacenter > HA: set the resources that were started back to started',
     clickHa: 'Datacenter > HA: arm HA',
   },
 } as const
@@ -90,6 +91,7 @@ export default defineCommand({
         clickPower: 'Enciende los nodos, primero los que tienen un monitor de Ceph',
         clickFlags: 'Ceph > OSD > Manage Global Flags: quita los indicadores del apagado',
         clickGuests: 'Inicia los guests que funcionaban, en su orden de inicio',
+        clickStates: 'Centro de datos > HA: vuelve a poner en started los recursos que lo estaban',
         clickHa: 'Centro de datos > HA: arma HA',
       },
     },
@@ -164,17 +166,23 @@ function describeRecord({ nodes, guests }: ShutdownRecord, { say, services, aske
   return [...optionalField(say('nodes'), withMeans.join(', ')), ...optionalField(say('guests'), guestNames)]
 }
 
-function explainRecord({ guests, cephFlags, haChange }: ShutdownRecord, { say }: Context): Explanation {
+function explainRecord(
+  { guests, cephFlags, haChange, ignoredSids = [] }: ShutdownRecord,
+  { say }: Context,
+): Explanation {
   const shell = ['pvecm status', ...cephFlags.map((flag) => `ceph osd unset ${flag}`)]
   for (const { kind, vmid, node } of groupByStartOrder(guests).flat().slice(0, maxExplainedGuests)) {
     shell.push(`pvesh create /nodes/${node}/${kind}/${vmid}/status/start`)
   }
   if (guests.length > maxExplainedGuests) shell.push('# …')
+  shell.push(...ignoredSids.slice(0, maxExplainedGuests).map((sid) => `ha-manager set ${sid} --state started`))
+  if (ignoredSids.length > maxExplainedGuests) shell.push('# …')
   if (haChange === 'disarmed') shell.push('ha-manager crm-command arm-ha')
 
   const clicks = [say('clickPower')]
   if (cephFlags.length > 0) clicks.push(say('clickFlags'))
   clicks.push(say('clickGuests'))
+  if (ignoredSids.length > 0) clicks.push(say('clickStates'))
   if (haChange === 'disarmed') clicks.push(say('clickHa'))
   return { shell, clicks }
 }

@@ -172,8 +172,8 @@ function nameDecision({ outage }: UpsState): string {
   return `ups ${JSON.stringify([stage, order?.kind, order?.end?.state, page?.state, Object.keys(notices)])}`
 }
 
-function nameRecord({ phase, haChange, cephFlags, guests, nodes }: ShutdownRecord): string {
+function nameRecord({ phase, haChange, ignoredSids = [], cephFlags, guests, nodes }: ShutdownRecord): string {
   const stoppedCount = guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds !== undefined).length
   const commandedCount = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined).length
-  return `record ${JSON.stringify([phase, haChange, cephFlags, guests.length, stoppedCount, commandedCount])}`
+  return `record ${JSON.stringify([phase, haChange, ignoredSids.length, cephFlags, guests.length, stoppedCount, commandedCount])}`
 }

@@ -13,7 +13,13 @@ export const defaultDownSeconds = 180
 export const findForceAfterSeconds = (power: Power, cluster: string): number =>
   Math.ceil((power.findUpsRule(cluster)?.forceAfterMs ?? defaultForceAfterMs) / 1000)
 
-export const isPowerEnding = (ups: UpsReading | undefined): boolean => ups?.state === 'read' && ups.source === 'battery'
+/** For a silent UPS, that is the status on which the rule has decided its shutdown. */
+export function findUpsStatus(reading: UpsReading | undefined): UpsStatus | undefined {
+  if (reading?.state === 'unknown') return reading.presumed
+  return reading?.state === 'read' ? reading : undefined
+}
+
+export const isPowerEnding = (reading: UpsReading | undefined): boolean => findUpsStatus(reading)?.source === 'battery'
 
 /** The order is kept while the battery would outlast a group that has to be forced, and then all other guests together. */
 export function hasTimeForOrder({ isBatteryLow, runtimeSeconds }: UpsStatus, forceAfterSeconds: number): boolean {

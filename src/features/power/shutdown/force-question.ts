@@ -1,6 +1,6 @@
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
-import { formatDuration } from '../../../core/time.ts'
+import { formatDuration, steadyNow } from '../../../core/time.ts'
 import type { GuestStop } from './guest-stop.ts'
 import type { ShutdownContext } from './shutdown-job.ts'
 
@@ -38,7 +38,7 @@ export class ForceQuestion {
 
   /** How long the job has waited for a person. */
   get openMs(): number {
-    return this.#earlierOpenMs + Date.now() - (this.#openedAtMs ?? Date.now())
+    return this.#earlierOpenMs + steadyNow() - (this.#openedAtMs ?? steadyNow())
   }
 
   async ask(late: readonly GuestStop[]): Promise<void> {
@@ -58,7 +58,7 @@ export class ForceQuestion {
     await shows([{ name: say('answer'), value: say('answerNeeded'), tone: 'warning' }])
 
     this.#shownJson = json
-    this.#openedAtMs ??= Date.now()
+    this.#openedAtMs ??= steadyNow()
   }
 
   async close(): Promise<void> {

@@ -3,6 +3,7 @@ import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { armEffect, disarmEffect, findArming, isDisarmedWith, readArming } from '../../../cluster/ha/arming.ts'
 import { Refused } from '../../../core/errors.ts'
 import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+import { steadyNow } from '../../../core/time.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 import { isLastMinute } from './battery.ts'
 import { buildStateChange, readHaStates } from './ha-states.ts'
@@ -142,12 +143,12 @@ async function disarm(shutdown: ShutdownJob): Promise<void> {
 
 async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
   const { proxmox, until } = shutdown.context
-  const beganAtMs = performance.now()
+  const beganAtMs = steadyNow()
 
   const check = async () => {
     await shutdown.refresh()
     const batteryAllowsMs = isLastMinute(shutdown.battery) ? roundWithinMs : disarmsWithinMs.battery
-    if (shutdown.battery && performance.now() - beganAtMs > batteryAllowsMs) return 'late'
+    if (shutdown.battery && steadyNow() - beganAtMs > batteryAllowsMs) return 'late'
 
     return isDisarmedWith('ignore', await readArming(proxmox)) ? 'disarmed' : undefined
   }

@@ -8,7 +8,7 @@ import type { Outcome } from '../../../core/worker.ts'
 import { expectClusterToStayOff, expectGuestsToStop } from '../expected-events.ts'
 import type { UpsReading } from '../power.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
-import { findForceAfterSeconds, isPowerEnding } from './battery.ts'
+import { findForceAfterSeconds, findUpsStatus, isPowerEnding } from './battery.ts'
 import { readMonitorNodes, setCephFlags } from './ceph-flags.ts'
 import { closeEarlierQuestion } from './force-question.ts'
 import { readNodePlan } from './node-plan.ts'
@@ -44,7 +44,7 @@ export async function runShutdown(context: ShutdownContext): Promise<Outcome> {
     if (error.reason === 'stale' && payload.orderedBy === 'ups') {
       // The rule orders a failed shutdown again, and the new job begins with the cluster as it is now.
       const reading = await power.readUps(job.cluster)
-      if (reading.state === 'read' && reading.source === 'battery') throw new Refused('shutdown-interrupted')
+      if (isPowerEnding(reading)) throw new Refused('shutdown-interrupted')
     }
     return describeEarlyEnd(context, error.reason, await power.readShutdown(job.cluster))
   }
@@ -86,7 +86,7 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
 
   const isWhole = record.id === job.id
   const measure = async (endedAtMs = Date.now()) => {
-    const durationMs = endedAtMs - beginning.beganAtMs - guests.waitedForPersonMs
+    const durationMs = Math.max(0, endedAtMs - beginning.beganAtMs - guests.waitedForPersonMs)
     if (isWhole) record.lastMeasured = { durationMs, guestCount: beginning.runningVmids.length, endedAtMs }
     await shutdown.save()
     return durationMs
@@ -119,8 +119,8 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
 
   const hasCommandedNodes = isResumed && earlier.phase !== 'stopping'
   if (payload.orderedBy === 'ups' && !hasCommandedNodes) {
-    if (reading.state !== 'read') throw new EndedEarly('battery-unconfirmed')
-    if (reading.source !== 'battery') throw new EndedEarly('mains-back')
+    if (!findUpsStatus(reading)) throw new EndedEarly('battery-unconfirmed')
+    if (!isPowerEnding(reading)) throw new EndedEarly('mains-back')
   }
 
   const isTakenBack = isResumed && (earlier.phase === 'starting' || earlier.phase === 'started')
@@ -139,11 +139,11 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
 /** One lost answer must not cost the shutdown that the UPS has ordered. */
 async function readFirstUps({ power, job, payload, until }: ShutdownContext): Promise<UpsReading> {
   let reading = await power.readUps(job.cluster)
-  if (reading.state !== 'unknown' || payload.orderedBy === 'person') return reading
+  if (reading.state !== 'unknown' || reading.presumed || payload.orderedBy === 'person') return reading
 
   const readAgain = async () => {
     reading = await power.readUps(job.cluster)
-    return reading.state === 'unknown' ? undefined : reading
+    return findUpsStatus(reading) ? reading : undefined
   }
   return (await until(readAgain, { everyMs: 1000, withinMs: upsAnswersWithinMs })) ?? reading
 }

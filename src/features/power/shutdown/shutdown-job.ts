@@ -1,9 +1,11 @@
 import { z } from 'zod'
 import { Refused, Unavailable } from '../../../core/errors.ts'
+import { steadyNow } from '../../../core/time.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { OutcomeUnknown, PveError } from '../../../proxmox/errors.ts'
 import type { UpsReading, UpsStatus } from '../power.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
+import { findUpsStatus } from './battery.ts'
 import type { shutdownTexts } from './texts.ts'
 
 export const ShutdownOrder = z.object({ orderedBy: z.enum(['person', 'ups']) })
@@ -29,7 +31,7 @@ export const isFailedCall = (error: unknown): error is Error =>
 const staleAfterMs = 15 * 60_000
 const heartbeatMs = 60_000
 /** A UPS is asked in each round of a wait. One that does not answer takes seconds to fail, so it is asked less often. */
-const upsValidForMs = { read: 0, unknown: 30_000, 'not-configured': Number.POSITIVE_INFINITY }
+const upsValidForMs = { read: 0, unknown: 10_000, 'not-configured': Number.POSITIVE_INFINITY }
 
 /** What the steps of one shutdown share: its record, and what the UPS has said last. */
 export class ShutdownJob {
@@ -69,8 +71,8 @@ export class ShutdownJob {
   }
 
   noteUps(reading: UpsReading): void {
-    if (reading.state === 'read') this.#ups = reading
-    this.#upsValidUntilMs = Date.now() + upsValidForMs[reading.state]
+    this.#ups = findUpsStatus(reading) ?? this.#ups
+    this.#upsValidUntilMs = steadyNow() + upsValidForMs[reading.state]
   }
 
   /** For each round of a wait. @throws EndedEarly if this process has stood still for too long */
@@ -79,12 +81,11 @@ export class ShutdownJob {
     if (this.#silenceMs > heartbeatMs) await this.save()
 
     const { power, job } = this.context
-    if (Date.now() >= this.#upsValidUntilMs) this.noteUps(await power.readUps(job.cluster))
+    if (steadyNow() >= this.#upsValidUntilMs) this.noteUps(await power.readUps(job.cluster))
   }
 
   /** Before each step that changes something. @throws EndedEarly */
   async requireReason(): Promise<void> {
-    if (this.context.payload.orderedBy === 'ups') this.#upsValidUntilMs = 0
     await this.refresh()
     if (this.hasLostItsReason) throw new EndedEarly('mains-back')
   }

@@ -5,6 +5,7 @@ import { listNames } from '../../../cluster/guests/selection.ts'
 import { LostJob, Refused } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/evidence/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
+import { steadyNow } from '../../../core/time.ts'
 import type { RecordedGuest } from '../shutdown-record.ts'
 import {
   defaultDownSeconds,
@@ -73,7 +74,7 @@ export class GuestStopper {
   #offCount = 0
   readonly #guestCount: number
   readonly #nodes: readonly SeenNode[]
-  #answeredAtMs = Date.now()
+  #answeredAtMs = steadyNow()
   /** A node that has not answered for a while may have booted meanwhile. */
   #hasMissedAnswer = false
 
@@ -134,12 +135,12 @@ export class GuestStopper {
   async #readClock(): Promise<number> {
     try {
       const nowSeconds = await this.#shutdown.context.proxmox.nodeTime('localhost')
-      this.#answeredAtMs = Date.now()
+      this.#answeredAtMs = steadyNow()
       return nowSeconds
     } catch (error) {
       this.#hasMissedAnswer = true
       if (this.#shutdown.hasLostItsReason) throw new EndedEarly('mains-back')
-      if (Date.now() - this.#answeredAtMs > silenceAllowedMs) throw new Refused('cluster-fell-silent')
+      if (steadyNow() - this.#answeredAtMs > silenceAllowedMs) throw new Refused('cluster-fell-silent')
       throw error
     }
   }

@@ -19,6 +19,7 @@ async function mustYieldToBattery({ payload, power, job }: StartContext): Promis
   if (payload.orderedBy === 'person' && !rule) return false
 
   const ups = await power.readUps(job.cluster)
+  if (ups.state === 'unknown') return ups.presumed !== undefined
   if (ups.state !== 'read' || ups.source !== 'battery') return false
   if (payload.orderedBy === 'ups' || ups.isBatteryLow) return true
 

@@ -1,6 +1,7 @@
 /** Powers on one node of a cluster that was shut down, by whatever means it has. */
 import { describeDeviceError, PowerDeviceError, switchOnByDevice } from '../../../cluster/nodes/power-device.ts'
 import { Refused, Unavailable } from '../../../core/errors.ts'
+import { steadyNow } from '../../../core/time.ts'
 import { OutcomeUnknown, PveError } from '../../../proxmox/errors.ts'
 import type { RecordedNode } from '../shutdown-record.ts'
 import type { StartContext } from './context.ts'
@@ -33,12 +34,14 @@ export class NodeSwitch {
     this.#node = node
     this.#round = options.round
     this.#isAwake = options.isAwake
-    this.#lastSeenAtMs = node.commandedAtMs ?? 0
+
+    const sinceCommandMs = Math.max(0, Date.now() - (node.commandedAtMs ?? 0))
+    this.#lastSeenAtMs = steadyNow() - sinceCommandMs
   }
 
   /** Notes that the node has not finished its shutdown. */
   noteAwake(): void {
-    this.#lastSeenAtMs = Date.now()
+    this.#lastSeenAtMs = steadyNow()
   }
 
   /** Called again and again while the node is silent: one that was still shutting down has ignored the first time. */
@@ -65,7 +68,7 @@ export class NodeSwitch {
   /** A simple adapter may toggle the power with each request, so only one is sent, and only when the adapter can be reached. */
   async #callWebhookOnce(): Promise<PowerOnResult> {
     if (this.#sent) return this.#sent
-    if (Date.now() - this.#lastSeenAtMs < offAfterMs) return { state: 'on-its-way' }
+    if (steadyNow() - this.#lastSeenAtMs < offAfterMs) return { state: 'on-its-way' }
 
     await this.#context.drills.testPower(this.#node.name)
     this.#sent = await this.#sendAudited(bootsWithinMs).then(() => ({ state: 'on-its-way' as const }), describeFailure)

@@ -52,7 +52,7 @@ async function readOnlineNode(proxmox: Proxmox, node: RecordedNode, record: Shut
   if (node.commandedAtMs === undefined) return 'back'
 
   const hasBooted = boot.atSeconds > (node.commandedAtSeconds ?? record.seenAtSeconds)
-  const hasMissedCommand = Date.now() - node.commandedAtMs > goesDownWithinMs
+  const hasMissedCommand = Math.abs(Date.now() - node.commandedAtMs) > goesDownWithinMs
   return hasBooted || hasMissedCommand ? 'back' : 'going-down'
 }
 

@@ -112,6 +112,7 @@ async function openDisarmedCrowd(): Promise<Site> {
 
 test('a disarmed node with many HA guests resets if all nodes get their command together', async () => {
   const { cluster, site } = await openDisarmedCrowd()
+  for (const node of cluster.nodes) node.processes.clear()
 
   for (const node of cluster.nodes) shutDownNode(cluster, node, 'shutdown')
   await cluster.clock.advance(600)
