@@ -6,10 +6,12 @@ import { ClusterPoller } from '../features/watch/cluster-poller.ts'
 import { compareSnapshot } from '../features/watch/compare.ts'
 import { EventLog } from '../features/watch/event-log.ts'
 import type { WatchState } from '../features/watch/state.ts'
+import type { UnwatchedPeriod } from '../features/watch/unwatched.ts'
 import { Watcher } from '../features/watch/watcher.ts'
 import type { Clusters, Proxmox } from '../proxmox/port.ts'
 import { countLoopError } from './loop-health.ts'
 import type { Runtime } from './runtime.ts'
+import { reportUnwatched } from './worker/unwatched.ts'
 
 type Connections = Pick<Runtime, 'queueRedis' | 'subscriber' | 'prefix' | 'seal'>
 
@@ -32,6 +34,9 @@ export function createWatcher(parts: {
   warn(about: object, text: string): void
   /** Called for each round that throws. A cluster that does not answer is an event, not such a failure. */
   onFailure?(): void
+  onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
+  /** The id of the client's token, for the advice when Proxmox refuses it. */
+  token?: string | undefined
 }): Watcher {
   const { cluster, clusterTime, clock, warn } = parts
   const withClockSkew = (state: WatchState | undefined) =>
@@ -53,7 +58,11 @@ export function createWatcher(parts: {
 
   return new Watcher({
     ...parts,
-    poll: async (state, time) => ({ ...(await poller.poll(state, time)), simulatedGapMs: measureSimulatedGap() }),
+    poll: async (state, time) => ({
+      ...(await poller.poll(state, time)),
+      simulatedGapMs: measureSimulatedGap(),
+      token: parts.token,
+    }),
     compare: (state, snapshot, earlierEvents) =>
       compareSnapshot(cluster, withClockSkew(state), snapshot, earlierEvents),
     onError(error) {
@@ -66,7 +75,7 @@ export function createWatcher(parts: {
 
 /** Starts a watcher for each cluster. */
 export function startWatchers(runtime: Runtime, config: Config, clusters: Clusters) {
-  const watchers = config.clusters.map(({ name, pollMs }) =>
+  const watchers = config.clusters.map(({ name, pollMs, tokens }) =>
     createWatcher({
       cluster: name,
       log: openEventLog(runtime, name),
@@ -75,6 +84,9 @@ export function startWatchers(runtime: Runtime, config: Config, clusters: Cluste
       holder: runtime.process,
       clock: { now: Date.now, steady: () => performance.now() },
       clusterTime: runtime.labTime,
+      token: tokens.read?.id,
+      // A simulated cluster stands still while its lab is stopped, so nothing is missed there.
+      onUnwatched: runtime.labTime ? undefined : (period) => reportUnwatched(runtime, name, period),
       warn: (about, text) => runtime.log.warn(about, text),
       onFailure: () =>
         countLoopError({ redis: runtime.queueRedis, prefix: runtime.prefix, cluster: name, pollMs }, 'watcher'),
