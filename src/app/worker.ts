@@ -40,6 +40,7 @@ import { openPlanning } from './worker/planning.ts'
 import { watchForReturnedNodes } from './worker/returned-nodes.ts'
 import { openRoot } from './worker/root.ts'
 import { RootAnswers } from './worker/root-answers.ts'
+import { openTokenTest } from './worker/tokens.ts'
 import { startUpsMonitors } from './worker/ups.ts'
 
 interface WorkerOptions {
@@ -202,6 +203,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
   })
   const upsMonitors = startUpsMonitors(runtime, { enqueue: jobService.enqueue, lab })
   const rightsReports = reportRights({
+    testTokens: options.isAlone ? undefined : openTokenTest(runtime, planning.services, { writers, lab }),
     config,
     nodes: runtime.nodes,
     board: new RightsBoard(runtime.queueRedis, runtime.prefix, runtime.seal),
