@@ -1,9 +1,10 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { isPrivateRedisRunning } from '../../src/engine/store/private-redis.ts'
 import { startSim } from '../../src/simulator/sim.ts'
 import { lineWith } from '../bench/installation.ts'
 import { localNetworkEnv } from '../fixtures/local-network.ts'
@@ -17,16 +18,26 @@ async function start(cwd: string) {
   onTestFinished(() => void child.kill('SIGKILL'))
   const api = new URL('/api/messages', (await lineWith(child, 'Web chat: ')).split(' ').at(-1))
   const headers = { 'content-type': 'application/json' }
+  const history = async () => (await fetch(`${api}?channel=general&after=0`)).text()
   return {
     say: async (text: string) =>
       (await fetch(api, { method: 'POST', headers, body: JSON.stringify({ user: 'admin', channel: 'general', text }) }))
         .status,
-    history: async () => (await fetch(`${api}?channel=general&after=0`)).text(),
+    child,
+    history,
+    countRepairs: async () => (await history()).match(/"title":"Quorum has repaired/g)?.length,
     stop: async () => child.kill() && (await once(child, 'exit'))[0],
   }
 }
 
-test('quorum start runs jobs after its Redis was killed, and has its data after a restart', async () => {
+/** Leaves the file of Redis as a power cut can. */
+function appendZeros(cwd: string): void {
+  const folder = join(cwd, '.quorum/redis')
+  const name = readdirSync(folder, { recursive: true, encoding: 'utf8' }).find((file) => file.endsWith('.aof'))
+  appendFileSync(join(folder, name!), Buffer.alloc(4096))
+}
+
+test('quorum start runs jobs after its Redis was killed and damaged, says so, and has its data after a restart', async () => {
   const sim = await startSim({ port: 0, speed: 50 })
   const cwd = mkdtempSync(join(tmpdir(), 'quorum-start-'))
   onTestFinished(() => sim.close().then(() => rmSync(cwd, { recursive: true, force: true, maxRetries: 3 })))
@@ -41,6 +52,7 @@ test('quorum start runs jobs after its Redis was killed, and has its data after 
       },
     ],
     chat: { web: { listen, signIn: 'none' } },
+    channels: [{ cluster: 'main', post: ['web:general'] }],
     roles: [{ role: 'admin', who: ['web:admin'] }],
     http: { listen, monitoring: { listen } },
   }
@@ -50,7 +62,14 @@ test('quorum start runs jobs after its Redis was killed, and has its data after 
   const patience = { timeout: 30_000, interval: 200 }
 
   const first = await start(cwd)
-  process.kill(Number.parseInt(readFileSync(join(cwd, '.quorum/redis/redis.log'), 'utf8'), 10), 'SIGKILL')
+  const redisPid = Number.parseInt(readFileSync(join(cwd, '.quorum/redis/redis.log'), 'utf8'), 10)
+  // Quorum is held, so that it starts Redis again only after the damage.
+  first.child.kill('SIGSTOP')
+  process.kill(redisPid, 'SIGKILL')
+  await expect.poll(() => isPrivateRedisRunning(join(cwd, '.quorum')), patience).toBe(false)
+  appendZeros(cwd)
+  first.child.kill('SIGCONT')
+  await expect.poll(first.countRepairs, patience).toBe(1)
   await expect.poll(() => first.say('whoami'), patience).toBe(202)
   await expect.poll(first.history, patience).toContain('You are web:admin')
   await first.say('vm create web1 cluster:Main')
@@ -58,7 +77,9 @@ test('quorum start runs jobs after its Redis was killed, and has its data after 
   expect(await first.stop()).toBe(0)
 
   expect(execFileSync(process.execPath, [cli, 'audit', 'list'], { cwd, env, encoding: 'utf8' })).toContain('vm create')
+  appendZeros(cwd)
   const second = await start(cwd)
+  await expect.poll(second.countRepairs, patience).toBe(2)
   expect(await second.history()).toContain('(web1) created')
   expect(await second.stop()).toBe(0)
 })

@@ -1,6 +1,9 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { parseEnv } from 'node:util'
 import { parse, stringify } from 'yaml'
 import { startBot } from '../../../src/app/bot.ts'
@@ -14,8 +17,23 @@ import { startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
+import { localNetworkEnv } from '../../fixtures/local-network.ts'
 import { until } from '../../until.ts'
 import type { Chat, Shown } from './chats.ts'
+
+const cli = join(import.meta.dirname, '../../../dist/src/cli.js')
+const steppedClock = new URL('../../fixtures/stepped-clock.mjs', import.meta.url).href
+
+interface Readiness {
+  ok: boolean
+  parts: { undelivered?: string[] }
+}
+
+interface QuorumProcess {
+  /** By an hour. */
+  setClockBack(): Promise<void>
+  readReadiness(): Promise<Readiness>
+}
 
 /** An installation that `quorum setup` has made. In each cluster db1 runs on pve2 without HA, and old1 is stopped on pve1. */
 export class GuidedInstallation {
@@ -45,10 +63,7 @@ export class GuidedInstallation {
 
   /** @param sections replace those of quorum.yaml */
   async start(sections: object = {}): Promise<void> {
-    const written = parse(readFileSync(this.#env.QUORUM_CONFIG, 'utf8'))
-    const clusters = written.clusters.map((cluster: object) => ({ ...cluster, poll: '250ms' }))
-    const http = { listen: '127.0.0.1:0', monitoring: { listen: '127.0.0.1:0' } }
-    writeFileSync(this.#env.QUORUM_CONFIG, stringify({ ...written, clusters, http, ...sections }))
+    this.#writeConfig(sections)
 
     const redis = await startPrivateRedis({ dir: this.#folder, kind: 'test' })
     this.#running.push({ close: () => redis.stop() })
@@ -62,6 +77,48 @@ export class GuidedInstallation {
       labTime: () => Math.round(this.clusters.get('main')!.cluster.clock.now() * 1000),
     }
 
+    const untilWatched = this.#countPolls()
+    this.#running.push(await startWorker({ ...parts, config: loadConfig({ role: 'worker', env }) }))
+    this.#running.push(await startBot({ ...parts, config: loadConfig({ role: 'bot', env }), tempo: 10 }))
+    await untilWatched()
+  }
+
+  /** Runs `quorum start` in a process of its own, whose clock can be set without that of the chat or the cluster. */
+  async startProcess(): Promise<QuorumProcess> {
+    this.#writeConfig({})
+    const untilWatched = this.#countPolls()
+    const env = { ...localNetworkEnv, ...this.#env, PATH: process.env.PATH }
+    const args = ['--import', steppedClock, cli, 'start']
+    const child = spawn(process.execPath, args, { cwd: this.#folder, env, stdio: ['ignore', 'pipe', 'inherit'] })
+    const exited = once(child, 'exit')
+    this.#running.push({ close: async () => child.kill() && exited })
+
+    const lines: string[] = []
+    createInterface({ input: child.stdout }).on('line', (line) => lines.push(line))
+    const lineWith = (text: string) => until(() => lines.find((line) => line.includes(text)), text, 120_000)
+    await lineWith('Quorum is ready')
+    const [monitoringUrl] = /http:[/\d.:]+/.exec(await lineWith('"monitoring"'))!
+    await untilWatched()
+
+    return {
+      async setClockBack() {
+        lines.length = 0
+        child.kill('SIGUSR2')
+        await lineWith('The clock was set back')
+      },
+      readReadiness: async () => (await fetch(`${monitoringUrl}/readyz`)).json() as Promise<Readiness>,
+    }
+  }
+
+  #writeConfig(sections: object): void {
+    const written = parse(readFileSync(this.#env.QUORUM_CONFIG, 'utf8'))
+    const clusters = written.clusters.map((cluster: object) => ({ ...cluster, poll: '250ms' }))
+    const http = { listen: '127.0.0.1:0', monitoring: { listen: '127.0.0.1:0' } }
+    writeFileSync(this.#env.QUORUM_CONFIG, stringify({ ...written, clusters, http, ...sections }))
+  }
+
+  /** Returns a function that waits until every cluster has been polled several times. */
+  #countPolls(): () => Promise<unknown> {
     const unwatched = new Set(this.clusters.keys())
     const looksByCluster = new Map<string, number>()
     for (const [name, { cluster }] of this.clusters) {
@@ -71,9 +128,7 @@ export class GuidedInstallation {
         return carryOut()
       }
     }
-    this.#running.push(await startWorker({ ...parts, config: loadConfig({ role: 'worker', env }) }))
-    this.#running.push(await startBot({ ...parts, config: loadConfig({ role: 'bot', env }), tempo: 10 }))
-    await until(() => unwatched.size === 0, 'the watcher to know the healthy clusters', 60_000)
+    return () => until(() => unwatched.size === 0, 'the watcher to know the healthy clusters', 60_000)
   }
 
   failNode(cluster: string): void {

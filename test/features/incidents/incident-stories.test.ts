@@ -95,6 +95,11 @@ describe('a failed node', () => {
     ])
   })
 
+  test('escalation counts from now after the clock was set back, and that is no new alert', () => {
+    const { only } = new Cluster().events(0, lost()).refresh(-3600).refresh(-3500)
+    expect(only).toMatchObject({ alertedAt: at(-3600), alerts: 1 })
+  })
+
   /** Also the VM that HA does not manage runs again. */
   const started = { guests: [guest(100, { node: 'pve2' }), guest(101, { haState: undefined, uptime: 60 })] }
 

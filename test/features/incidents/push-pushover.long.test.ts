@@ -116,6 +116,15 @@ test('a server that keeps failing is given up after 15 minutes', async () => {
   await rig.waitUntilIdle()
 })
 
+test('a retry does not wait for the hour that the clock went back', async () => {
+  service.mishaps.push(...Array.from({ length: 3 }, () => ({ status: 503 })))
+  await rig.notify('ana', 'pushover')
+  await until(() => rig.notifications.length > 0, 'the first failure')
+  skipMinutes(-60)
+
+  expect(await rig.waitForResult('ana')).toMatchObject({ result: 'delivered' })
+})
+
 test('a wrong user key is final, and is named', async () => {
   rig.contacts.ana = { pushoverUser: new Secret('u'.repeat(30)) }
   await rig.notify('ana', 'pushover')
