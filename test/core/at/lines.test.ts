@@ -58,6 +58,7 @@ test('the commands that change something and still take no time are known', () =
     'blueprint apply: at-planned-once',
     'blueprint validate: at-planned-once',
     'brief: at-acts-at-once',
+    'cluster abort: at-acts-at-once',
     'cluster expect: at-needs-person',
     'cluster join: at-needs-person',
     'drill abort: at-acts-at-once',

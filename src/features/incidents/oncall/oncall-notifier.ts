@@ -1,5 +1,6 @@
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import { fill } from '../../../core/language.ts'
+import { buttonId } from '../../../core/message.ts'
 import { nameClusterInTitle } from '../../../core/orders/name-cluster.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { CardStore } from '../../../engine/messaging/outbox.ts'
@@ -57,6 +58,8 @@ const giveUpAfterMs = 24 * 3600_000
 /** Direct messages about a resolved incident are updated for this long. */
 const updateResolvedForMs = 24 * 3600_000
 const changesPerRead = 200
+/** Discord refuses a whole message for one longer id, and the key of a direct message contains the person's name. */
+const longestButtonId = 100
 
 /**
  * Notifies the people on call, in every worker. Whom and when follows from the incident and the time alone (`pagesDue`), and
@@ -129,6 +132,10 @@ export class OncallNotifier {
     const reader = await readerOf(person, identity)
     const card = incidentCard(incident, reader)
     const message = { ...card, title: nameClusterInTitle(card.title, incident.cluster, clusterNames) }
+    if (card.actions && identity.startsWith('discord:')) {
+      message.actions = card.actions.filter((action) => buttonId(action, key).length <= longestButtonId)
+    }
+
     const cluster = findButtonCluster(incident)
     await outbox.put({ key, target: identity, cluster, message, order: incident.version, language: reader.language })
   }
