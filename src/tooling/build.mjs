@@ -82,6 +82,15 @@ function staleOutputs(paths) {
   return outputs.filter((path) => !expected.has(path))
 }
 
+const isPageScript = (path) => path.startsWith('src/chat/web/page/') && !path.endsWith('/assets.ts')
+
+/** Browsers download these scripts. Their names stay, so that a stack trace can still be read. */
+async function removeWhitespace(path, code) {
+  const { minify } = await import('rolldown/utils')
+  const minified = await minify(path, code, { compress: false, mangle: false, module: true })
+  return minified.code
+}
+
 /** Returns the syntax errors. */
 async function buildFile(path) {
   const output = join(root, builtAs(path))
@@ -96,6 +105,6 @@ async function buildFile(path) {
     target: 'es2023',
     typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: 'rewrite' },
   })
-  if (errors.length === 0) await writeFile(output, code)
+  if (errors.length === 0) await writeFile(output, isPageScript(path) ? await removeWhitespace(output, code) : code)
   return errors.map(({ message, codeframe }) => `${path}: ${message}\n${codeframe ?? ''}`)
 }

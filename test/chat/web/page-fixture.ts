@@ -67,8 +67,8 @@ export class PageFixture {
   }
 
   /** Adds a message and answers its id. */
-  say(message: Message, from: { author?: string; channel?: string } = {}): string {
-    const id = `m${++this.messageCount}`
+  say(message: Message, from: { author?: string; channel?: string; id?: string } = {}): string {
+    const id = from.id ?? `m${++this.messageCount}`
     this.list({
       id,
       seq: 0,

@@ -3,6 +3,7 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { contentSecurityPolicy, pageAssets } from '../../../src/chat/web/page/assets.ts'
 import { merge, threads } from '../../../src/chat/web/page/timeline.ts'
+import { commandButton, type Message } from '../../../src/core/message.ts'
 import { moment } from '../../../src/core/time.ts'
 import { barriers } from '../../fixtures/readable.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
@@ -13,7 +14,7 @@ describe('the files of the page', () => {
     const assets = pageAssets()
     const ours = [...assets].filter(([path]) => path.startsWith('/page/') && path.endsWith('.js'))
     for (const [path, { body }] of ours) {
-      for (const [, name] of body.toString().matchAll(/from '(\.[\w./-]+\.js)'/g)) {
+      for (const [, name] of body.toString().matchAll(/from ?"(\.[\w./-]+\.js)"/g)) {
         expect(assets.has(new URL(name!, `https://quorum.test${path}`).pathname), name).toBe(true)
       }
     }
@@ -640,6 +641,61 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await page.getByRole('button', { name: 'Newest messages' }).waitFor()
     await card(page, fixture.say({ title: 'later', state: 'info' })).waitFor()
     expect(await list.evaluate((box) => box.scrollTop)).toBe(0)
+  })
+
+  test('the chat follows a card that grows beyond the window, also if it shrinks for a moment', async () => {
+    for (let i = 0; i < 30; i++) fixture.say({ title: `message ${i}`, state: 'info' })
+    const id = fixture.say({ title: 'grows', state: 'warning', text: 'line\n'.repeat(10) })
+    const page = await open()
+    const list = page.locator('.messages')
+    const pxToEnd = () => list.evaluate((box) => Math.round(box.scrollHeight - box.clientHeight - box.scrollTop))
+    await card(page, id).waitFor()
+    await expect.poll(pxToEnd).toBe(0)
+
+    await card(page, id).evaluate((element) => {
+      element.style.display = 'none'
+      element.getBoundingClientRect()
+      element.style.cssText = 'padding-bottom: 100px'
+    })
+    await expect.poll(pxToEnd).toBe(0)
+
+    fixture.edit(id, { title: 'has grown', state: 'warning', text: 'line\n'.repeat(80) })
+    await page.getByRole('heading', { name: 'has grown' }).waitFor()
+    await expect.poll(pxToEnd).toBe(0)
+  })
+
+  test.each([390, 1366])('at %i px a countdown leads the banner, and a resolved incident leaves it', async (width) => {
+    const lostNode = fixture.say({ ...samples.spanish, incidentState: 'open' }, { id: 'i-1.web.general' })
+    const powerCut: Message = {
+      title: 'Corte de energía: main está a punto de apagarse',
+      state: 'failed',
+      incident: 'i-2',
+      incidentState: 'acknowledged',
+      event: { kind: 'ups.on-battery', cluster: 'main' },
+      countdownEndsAt: new Date(Date.now() + 600_000).toISOString(),
+      actions: [{ id: 'cancel', label: 'Abortar', style: 'danger' }],
+    }
+    const cut = fixture.say(powerCut, { id: 'i-2.web.general' })
+    fixture.say(samples.table)
+
+    const page = await open({ viewport: { width, height: 768 } })
+    const banner = page.locator('.open-incidents')
+    const listTitles = () => banner.getByRole('link').allTextContents()
+    const readSeconds = async () => Number.parseInt(await banner.getByRole('timer').innerText(), 10)
+    await expect.poll(listTitles).toEqual([powerCut.title, samples.spanish.title])
+    await expect.poll(readSeconds, { timeout: 30_000 }).toBeLessThan(await readSeconds())
+    expect(await scrollsSideways(page)).toEqual([])
+    expect(await barriers(page)).toEqual([])
+
+    await banner.getByRole('button', { name: 'Abortar' }).click()
+    await posted('/api/actions').toEqual([{ user: 'admin', messageId: cut, actionId: 'cancel' }])
+    const error = { code: 'not-allowed', says: 'You need the role operator.', hint: '' }
+    fixture.say({ title: 'Abort', state: 'refused', error, thread: cut })
+    await banner.getByText(error.says).waitFor()
+
+    const actions = [commandButton('ha failback', 'Move 1 guest back')]
+    fixture.edit(lostNode, { ...samples.spanish, incidentState: 'resolved', actions })
+    await expect.poll(listTitles).toEqual([powerCut.title])
   })
 
   test('a phone: nothing scrolls sideways, times are in its own zone; chat and cluster are two tabs', async () => {

@@ -59,6 +59,8 @@ function Day({ at, before }: { at: string | undefined; before: string | undefine
   return html`<li class="rule"><span>${dayOf(at)}</span></li>`
 }
 
+const rangeOf = (box: HTMLElement): number => box.scrollHeight - box.clientHeight
+
 /**
  * How far to scroll for the newest message: to its end, or to its beginning where it is taller than the window, with
  * the line that it answers.
@@ -67,7 +69,7 @@ function endOf(box: HTMLElement, isThread: boolean): number {
   const last = box.querySelector<HTMLElement>('.thread:last-child')
   const before = last?.previousElementSibling as HTMLElement | null
   const first = before?.querySelector('.said') ? before : last
-  const end = box.scrollHeight - box.clientHeight
+  const end = rangeOf(box)
   return first && !isThread ? Math.min(end, first.offsetTop) : end
 }
 
@@ -77,12 +79,23 @@ function useFollowing(isThread: boolean) {
   const [pinned, setPinned] = useState(true)
   const following = useRef(true)
   const lastTopPx = useRef(0)
+  const lastRangePx = useRef(0)
+  /** The newest thread, once it has been in view to its end. From then on its end is followed, however tall it grows. */
+  const seenWhole = useRef<Element | null>(null)
   const toEnd = () => {
     const element = box.current
     if (!element) return
+    const last = element.querySelector('.thread:last-child')
+    const rangePx = rangeOf(element)
+    const endPx = last === seenWhole.current ? rangePx : endOf(element, isThread)
     // Does not scroll back up if the person has read on in a tall message.
-    element.scrollTop = Math.max(element.scrollTop, endOf(element, isThread))
+    element.scrollTop = Math.max(element.scrollTop, endPx)
     lastTopPx.current = element.scrollTop
+    lastRangePx.current = rangePx
+
+    // What replaces a card in progress, or a form, is read from its beginning.
+    const isProvisional = last?.querySelector('.state-running, .state-queued, form')
+    seenWhole.current = element.clientHeight > 0 && endPx === rangePx && !isProvisional ? last : null
   }
 
   useEffect(() => {
@@ -90,9 +103,12 @@ function useFollowing(isThread: boolean) {
     const scrolled = () => {
       if (!element || element.clientHeight === 0) return // hidden on a phone: no position to judge by
       // The event of our own scrolling can come after the next message, so only a move upwards ends the following.
+      // The browser itself moves upwards when a card shrinks for a moment while it is edited.
+      const isMovedByPerson = element.scrollTop < lastTopPx.current && rangeOf(element) === lastRangePx.current
       if (element.scrollTop > endOf(element, isThread) - nearPx) following.current = true
-      else if (element.scrollTop < lastTopPx.current) following.current = false
+      else if (isMovedByPerson) following.current = false
       lastTopPx.current = element.scrollTop
+      lastRangePx.current = rangeOf(element)
       setPinned(following.current)
     }
     element?.addEventListener('scroll', scrolled, { passive: true })

@@ -1,20 +1,69 @@
 import type { VNode } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { ErrorPart } from './error-part.ts'
+import { useClicks } from './hooks/use-clicks.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { hrefOf } from './route.ts'
 import type { Thread } from './timeline.ts'
 
+const tickMs = 250
+
+/** Only an incident's own card and its page are kept up to date; an answer to `incident show` is not. */
+function isOpen({ card: { id, message } }: Thread): boolean {
+  if (!id.startsWith('i-')) return false
+
+  // Cards of earlier releases have no `incidentState`.
+  if (message.incidentState === undefined) return message.actions?.some((action) => action.id === 'note') ?? false
+  return message.incidentState !== 'resolved'
+}
+
+/** A countdown comes first, and then any other power cut. */
+function rankUrgency({ card: { message } }: Thread): number {
+  if (message.countdownEndsAt) return 2
+  return message.event?.kind === 'ups.on-battery' ? 1 : 0
+}
+
 /** Links to the open incidents of the channel, which stay in view however many messages follow. */
 export function OpenIncidents({ threads }: { threads: readonly Thread[] }): VNode | null {
-  const { words, channel } = usePage()
-  // Only the incident's own card is kept up to date; an answer to `incident show` is not.
-  const open = threads
-    .map(({ card }) => card)
-    .filter(({ id, message }) => id.startsWith('i-') && message.actions?.length)
+  const { words } = usePage()
+  const newestByIncident = new Map(threads.filter(isOpen).map((thread) => [thread.card.message.incident, thread]))
+  const open = [...newestByIncident.values()].sort((a, b) => rankUrgency(b) - rankUrgency(a))
   if (open.length === 0) return null
-  return html`<nav class="open-incidents" aria-label=${words.openIncidents}>${open.map(
-    ({ id, message }) =>
-      html`<a class="open-incident" href=${hrefOf(channel, id)}><${Icon} name="warning" />${message.title}</a>`,
-  )}</nav>`
+
+  const rows = open.map((thread) => html`<${OpenIncident} key=${thread.card.id} ...${thread} />`)
+  return html`<nav class="open-incidents" aria-label=${words.openIncidents}>${rows}</nav>`
+}
+
+function OpenIncident({ card, replies }: Thread): VNode {
+  const { channel } = usePage()
+  const clicks = useClicks(card, replies.length)
+  const { title, actions, countdownEndsAt } = card.message
+  const abort = actions?.find(({ id }) => id === 'cancel')
+  // The card may be out of view, and somebody whose Abort was refused must not take it for done.
+  const [replyCountAtClick, setReplyCountAtClick] = useState(Infinity)
+  const fault = clicks.fault ?? replies.slice(replyCountAtClick).find(({ message }) => message.error)?.message.error
+
+  const clickAbort = () => {
+    setReplyCountAtClick(replies.length)
+    clicks.click('cancel')
+  }
+  return html`<div class="incident-row">
+    <a class="open-incident" href=${hrefOf(channel, card.id)}><${Icon} name="warning" />${title}</a>
+    ${countdownEndsAt && html`<${SecondsLeft} endsAt=${countdownEndsAt} />`}
+    ${abort && html`<button type="button" class="button danger" disabled=${clicks.isSent('cancel')} onClick=${clickAbort}>${abort.label}</button>`}
+  </div>
+  ${abort && fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
+}
+
+function SecondsLeft({ endsAt }: { endsAt: string }): VNode {
+  const [nowMs, setNowMs] = useState(Date.now)
+  useEffect(() => {
+    const timer = setInterval(() => setNowMs(Date.now()), tickMs)
+    return () => clearInterval(timer)
+  }, [])
+
+  const seconds = Math.max(0, Math.floor((Date.parse(endsAt) - nowMs) / 1000))
+  return html`<span class="seconds-left" role="timer">${seconds} s</span>`
 }
