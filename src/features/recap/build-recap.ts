@@ -2,6 +2,7 @@
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Incident } from '../incidents/incidents.ts'
+import { isPowerCut } from '../incidents/power-cut.ts'
 import { endOfTaskMs, findFailedBackups, isEndedBackup } from './failed-backups.ts'
 import { GuestHistory } from './guest-history.ts'
 import { findOrderedChanges } from './ordered-changes.ts'
@@ -81,6 +82,7 @@ const hadVmidAt = ({ fromMs, untilMs }: GuestSubject, atMs: number): boolean => 
 
 function isIncidentAbout(incident: Incident, subject: Subject): boolean {
   if (subject.kind === 'cluster') return true
+  if (isPowerCut(incident)) return subject.kind === 'node' || hadVmidAt(subject, Date.parse(incident.openedAt))
 
   const events = incident.timeline.flatMap(({ event }) => event ?? [])
   if (subject.kind === 'node') {

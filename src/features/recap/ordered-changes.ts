@@ -41,6 +41,8 @@ const isRoutine = (path = ''): boolean => /^(?:incident |job |class |language$|n
 /** A question has the id of its job before there is one. Only these entries show that the job was queued. */
 const kindsOfJob: readonly AuditKind[] = ['ordered', 'retried', 'started', 'effect', 'upid', 'cancelled', 'ended']
 
+const longestAbortMs = 30_000
+
 /** The VMID of a task, if it is about a guest. */
 export const vmidOfTask = ({ id }: Pick<Task, 'id'>): number | undefined =>
   /^[1-9]\d{2,8}$/.test(id) ? Number(id) : undefined
@@ -66,7 +68,25 @@ export function findOrderedChanges(sources: AuditSources): Change[] {
     nodesByWord: new Map(sources.resources.nodes.map(({ name }) => [name.toLowerCase(), name])),
     clockReadings: listClockReadings(sources),
   }
-  return [...recordsByJob].flatMap(([job, records]) => toChange(records, ordersByJob.get(withoutRetry(job)), lookups))
+  const jobs = [...recordsByJob].flatMap(([job, records]) =>
+    toChange(records, ordersByJob.get(withoutRetry(job)), lookups),
+  )
+  return [...jobs, ...findAborts(sources, lookups)]
+}
+
+/** An abort is recorded before it is tried. If the countdown ends in between, the next entry says so. */
+function findAborts({ records, cluster }: AuditSources, lookups: Lookups): Change[] {
+  const attempts = records.filter((record) => record.cluster === cluster && record.line === 'abort cluster shutdown')
+
+  return attempts.flatMap((record, index): Change[] => {
+    const next = attempts[index + 1]
+    const wasTooLate = next?.result === 'too-late' && Date.parse(next.at) - Date.parse(record.at) < longestAbortMs
+    if (record.kind !== 'rejected' || !record.who || wasTooLate) return []
+
+    const atMs = toClusterMs(record, lookups)
+    const actor = { kind: 'person', who: record.who } as const
+    return [{ atMs, endMs: atMs, actor, deed: { kind: 'abort' }, outcome: 'done', vmids: [], nodes: [], approvers: [] }]
+  })
 }
 
 /** The same command ends a window, which it then names by its id, such as `end:w-4f2a`. */

@@ -28,7 +28,7 @@ export interface Sources {
 
 export interface RecapContext {
   proxmox: Proxmox
-  services: Pick<Services, 'trail' | 'incidents' | 'ownTokens' | 'oncall'>
+  services: Pick<Services, 'trail' | 'incidents' | 'ownTokens' | 'health' | 'oncall'>
   cluster: string
 }
 
@@ -45,6 +45,8 @@ const clockToleranceMs = 5000
 
 /** What began this long before the period is read too, because it may have ended in it. */
 const leadMs = 6 * 3600_000
+/** More times in which Quorum was not watching do not fit on the card. */
+const maxUnwatched = 3
 const maxAuditEntries = 20_000
 const maxTasksPerNode = 2000
 /** The nodes of a large cluster share this many, since time and memory grow with the tasks. */
@@ -79,6 +81,11 @@ export async function readSources(context: RecapContext, present: Present, since
   ])
 
   const gaps = [...history.gaps]
+  const unwatched = (await services.health.unwatched(cluster)).filter(({ untilMs }) => untilMs > sinceMs)
+  const newestOmitted = unwatched.at(-maxUnwatched - 1)
+  if (newestOmitted) gaps.push({ kind: 'oldUnwatched', beforeMs: newestOmitted.untilMs })
+  for (const period of unwatched.slice(-maxUnwatched)) gaps.push({ kind: 'unwatched', period })
+
   if (!present.resources) gaps.push({ kind: 'cluster' })
   if (trail.hasModifiedEntries) gaps.push({ kind: 'modifiedTrail' })
 

@@ -5,7 +5,7 @@ import { type Action, commandButton, type Field, type Message, optionalField, ty
 import { moment, plainMoments } from '../../core/time.ts'
 import { joinSentences } from '../incidents/cards/guest-sentences.ts'
 import { plural, type Reader } from '../incidents/cards/incident-lines.ts'
-import type { Recap } from './recap.ts'
+import type { Change, Recap } from './recap.ts'
 import {
   describeBackups,
   describeChanges,
@@ -31,7 +31,7 @@ const maxLinesInFile = 1000
 const weekMs = 7 * 86_400_000
 
 interface Section {
-  name: 'open' | 'incidents' | 'changes' | 'backups'
+  name: 'open' | 'incidents' | 'power' | 'changes' | 'backups'
   /** The newest of its lines, oldest first. */
   lines: string[]
   totalCount: number
@@ -95,6 +95,10 @@ function chooseState({ openIncidents, failedBackups, gaps }: Recap): State {
   return gaps.length > 0 ? 'stale' : 'info'
 }
 
+/** These have a section of their own, since the starts of many guests would push them off the card. */
+const isAboutPower = ({ deed, order }: Change): boolean =>
+  deed.kind === 'abort' || order?.path === 'cluster shutdown' || order?.path === 'cluster start'
+
 /** Only the lines that can be shown are written, since formatting a time is slow. */
 function listSections(recap: Recap, reader: Reader, maxLines: number): Section[] {
   function toSection<T>(
@@ -109,7 +113,8 @@ function listSections(recap: Recap, reader: Reader, maxLines: number): Section[]
   const sections = [
     toSection('open', recap.openIncidents, describeOpenIncident),
     toSection('incidents', recap.pastIncidents, describePastIncident),
-    toSection('changes', groupChanges(recap.changes), describeChanges),
+    toSection('power', groupChanges(recap.changes.filter(isAboutPower)), describeChanges),
+    toSection('changes', groupChanges(recap.changes.filter((change) => !isAboutPower(change))), describeChanges),
     toSection('backups', groupBackups(recap.failedBackups), describeBackups),
   ]
   return sections.filter(({ totalCount }) => totalCount > 0)

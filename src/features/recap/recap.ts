@@ -1,6 +1,7 @@
 /** The data model of a recap. Times are milliseconds on the cluster's clock. */
 import type { Who } from '../../core/audit.ts'
 import type { Incident } from '../incidents/incidents.ts'
+import type { UnwatchedPeriod } from '../watch/unwatched.ts'
 
 /** The changes that have a sentence of their own. */
 export const guestVerbs = [
@@ -44,6 +45,8 @@ export type Deed =
   | { kind: 'guests'; verb: GuestVerb; destination?: string | undefined }
   | { kind: 'node'; verb: NodeVerb; node: string }
   | { kind: 'command' }
+  /** Somebody aborted the countdown to the shutdown in a power cut. */
+  | { kind: 'abort' }
   | { kind: 'task'; title: string }
 
 /** `mixed`: it has ended, and may have left out some of its guests. `unconfirmed`: no end is recorded. */
@@ -88,9 +91,10 @@ export interface FailedBackup {
 /** Something that could not be read, so that the recap may lack what happened there. */
 export type Gap =
   | { kind: 'cluster' | 'modifiedTrail' | 'backupLogs' }
+  | { kind: 'unwatched'; period: UnwatchedPeriod }
   | { kind: 'nodes'; nodes: string[] }
   | { kind: 'oldTasks'; nodes: string[]; beforeMs: number }
-  | { kind: 'oldTrail' | 'oldIncidents'; beforeMs: number }
+  | { kind: 'oldTrail' | 'oldIncidents' | 'oldUnwatched'; beforeMs: number }
 
 export type Subject =
   | { kind: 'cluster' }

@@ -13,7 +13,10 @@ import { formatProblemDuration, incidentTitle } from '../incidents/cards/inciden
 import { causeText, eventText, plural, type Reader } from '../incidents/cards/incident-lines.ts'
 import { faultTitle } from '../incidents/faults/fault-card.ts'
 import { faultsOf } from '../incidents/faults/guest-fault.ts'
+import { describeUnseenBeginning, formatDowntime, formatSpan } from '../incidents/faults/time-ranges.ts'
 import { type Incident, isActive, mainEvent } from '../incidents/incidents.ts'
+import { isPowerCut } from '../incidents/power-cut.ts'
+import { describeUnwatched } from '../watch/unwatched-card.ts'
 import { endOfIncidentMs } from './build-recap.ts'
 import type { Actor, Change, FailedBackup, Gap, Recap } from './recap.ts'
 import type { Group } from './sum-up.ts'
@@ -92,6 +95,7 @@ function nameGuests(guests: readonly { vmid: number; atMs: number }[], recap: Re
 
 function describeObject({ deed, actor, nodes, order }: Change, guests: string, reader: Reader): string {
   const say = texts[reader.language]
+  if (deed.kind === 'abort') return ''
   if (deed.kind === 'node') return deed.node
   if (deed.kind === 'task') return fill(say.onNode, { guests: toQuote(deed.title), node: nodes[0] })
 
@@ -128,7 +132,8 @@ export function describeBackups(group: Group<FailedBackup>, recap: Recap, reader
 export function describeOpenIncident(incident: Incident, recap: Recap, reader: Reader): string {
   const say = texts[reader.language].incident
   const openedMs = Date.parse(incident.openedAt)
-  const beginning = fill(say.open, {
+  const unseenBeginning = describeUnseenBeginning(incident, reader)
+  const beginning = fill(unseenBeginning ? '{title}.' : say.open, {
     title: incidentTitle(incident, reader),
     when: describeTimeWithin(openedMs, recap, reader),
     time: formatDuration((recap.nowMs - openedMs) / 1000),
@@ -139,7 +144,7 @@ export function describeOpenIncident(incident: Incident, recap: Recap, reader: R
     const template = incident.state === 'acknowledged' ? say.acknowledged : say.expired
     response = fill(template, { who: reader.nameOf(incident.ack.by) })
   }
-  return joinSentences([beginning, describeCause(incident, recap, reader), response])
+  return joinSentences([beginning, unseenBeginning, describeCause(incident, recap, reader), response])
 }
 
 export function describePastIncident(incident: Incident, recap: Recap, reader: Reader): string {
@@ -148,6 +153,7 @@ export function describePastIncident(incident: Incident, recap: Recap, reader: R
 
   return joinSentences([
     describeProblem(incident, recap, reader),
+    describeUnseenBeginning(incident, reader),
     describeDowntime(incident, recap, reader),
     describeCause(incident, recap, reader),
     announced && say.announced,
@@ -173,7 +179,13 @@ function describeProblem(incident: Incident, recap: Recap, reader: Reader): stri
   }
 
   const overMs = problems.reduce((latestMs, { over = '' }) => Math.max(latestMs, Date.parse(over)), 0)
-  return fill(say.past, { when, title, time: formatDuration((overMs - openedMs) / 1000) })
+  if (isPowerCut(incident)) {
+    const backMs = Date.parse(problems.findLast(({ key }) => key === 'power')?.over ?? openedAt)
+    const end = describeTimeWithin(backMs, recap, reader)
+    return fill(say.pastPowerCut, { when, title, end, time: formatProblemDuration(incident, 'power') })
+  }
+  const time = formatSpan((overMs - openedMs) / 1000, { at: openedAt, over: new Date(overMs).toISOString() }, incident)
+  return fill(say.past, { when, title, time })
 }
 
 /** What went wrong, whatever has become of it. For guests that died or froze, this has the cause. */
@@ -186,12 +198,14 @@ function nameProblem(incident: Incident, reader: Reader): string {
 }
 
 /** The downtime of the guest that the recap is about, or else the longest one. */
-function describeDowntime({ affected }: Incident, { subject }: Recap, reader: Reader): string | undefined {
-  const candidates = affected.filter(({ guest }) => subject.kind !== 'guest' || vmidOfSid(guest) === subject.vmid)
+function describeDowntime(incident: Incident, { subject }: Recap, reader: Reader): string | undefined {
+  const candidates = incident.affected.filter(
+    ({ guest }) => subject.kind !== 'guest' || vmidOfSid(guest) === subject.vmid,
+  )
   const [longest] = candidates.sort((a, b) => (b.downSeconds ?? 0) - (a.downSeconds ?? 0))
   if (!longest?.downSeconds) return undefined
 
-  const values = { guest: longest.name ?? longest.guest, time: formatDuration(longest.downSeconds) }
+  const values = { guest: longest.name ?? longest.guest, time: formatDowntime(longest, incident) }
   return fill(texts[reader.language].incident.downtime, values)
 }
 
@@ -203,6 +217,8 @@ function describeCause(incident: Incident, { subject }: Recap, reader: Reader): 
 }
 
 export function describeGap(gap: Gap, reader: Reader): string {
+  if (gap.kind === 'unwatched') return describeUnwatched(gap.period, reader).join(' ')
+
   const nodes = 'nodes' in gap ? listNames(gap.nodes, reader) : undefined
   const before = 'beforeMs' in gap ? moment(gap.beforeMs, reader) : undefined
   return fill(texts[reader.language].gaps[gap.kind], { nodes, before })

@@ -35,6 +35,16 @@ describe('changes', () => {
     },
   )
 
+  test('an abort of the countdown is told, unless it came too late', () => {
+    const night = new Night()
+    const abort = { path: 'cluster shutdown', line: 'abort cluster shutdown' }
+    night.record('01:00', { ...abort, kind: 'rejected' })
+    night.record('03:00', { ...abort, kind: 'rejected' })
+    night.record('03:00', { ...abort, kind: 'refused', result: 'too-late' })
+
+    expect(night.lines()).toEqual(['At 01:00 ana aborted the automatic shutdown.'])
+  })
+
   test('a failure is told as an attempt, with one line of the reason', () => {
     const night = new Night()
     const task = night.task('02:14', 'qmstart 100', { ...byQuorum, exit: 'no `space`\n\u001b left' })

@@ -19,6 +19,7 @@ import { commandButton, type Field } from '../../../core/message.ts'
 import { holds, type Role } from '../../../core/roles.ts'
 import { formatDuration, moment } from '../../../core/time.ts'
 import type { Reader } from '../cards/incident-lines.ts'
+import { describeUnseenBeginning } from '../faults/time-ranges.ts'
 import type { Incident } from '../incidents.ts'
 import { outlookCluster, outlookGuestsOfNode, outlookNode } from '../outlook-facts.ts'
 import type { NodeHistory, Return } from './node-history.ts'
@@ -116,7 +117,10 @@ export function explainNode({ name, site, incidents, history, outage, role }: No
 
   const incidentFields = incidents
     .filter((incident) => incident.node === name)
-    .map(({ id }) => ({ name: say.incident, value: `\`/pve incident show ${id}\`` }))
+    .map((incident) => ({
+      name: say.incident,
+      value: `${describeUnseenBeginning(incident, reader)} \`/pve incident show ${incident.id}\``.trim(),
+    }))
   const present = { node: name, outlook, guestsText: sentences.join(' '), incidentFields }
 
   if (history.state === 'back') {
