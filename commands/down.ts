@@ -14,8 +14,10 @@ import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
 import { createReader, guestTitle } from '../src/features/incidents/cards/incident-lines.ts'
 import { describeNamedCauses } from '../src/features/incidents/faults/fault-card.ts'
 import { activeFaultsOf } from '../src/features/incidents/faults/guest-fault.ts'
+import { describeUnseenBeginning } from '../src/features/incidents/faults/time-ranges.ts'
 import type { Incident } from '../src/features/incidents/incidents.ts'
 import { readCluster } from '../src/features/incidents/read-cluster.ts'
+import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 
 const maxGuests = 20
 const maxIncidents = 5
@@ -101,6 +103,7 @@ export default defineCommand({
     ],
     es: ['qué está caído', 'qué se cayó'],
   },
+  lead: leadWithUps,
   examples: [{ say: 'down', answers: true }],
   async plan({ proxmox, cluster, asker, say, services, signal }) {
     const reader = createReader(services.words, services.access, asker)
@@ -132,8 +135,8 @@ export default defineCommand({
       if (restCount > 0) lines.push(fill(reader.words.incidents.moreGuests, { count: restCount }))
       return lines.join('\n')
     }
-    const incidentLines = incidents.map(
-      (incident) => `${incidentTitle(incident, reader)} (\`incident show ${incident.id}\`)`,
+    const incidentLines = incidents.map((incident) =>
+      `${incidentTitle(incident, reader)} (\`incident show ${incident.id}\`) ${describeUnseenBeginning(incident, reader)}`.trim(),
     )
 
     const counts = { nodeCount: nodes.length, runningCount: running.length, guestCount: guests.length }

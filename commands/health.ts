@@ -6,6 +6,7 @@ import { reads } from '../src/core/needs.ts'
 import { checkCard, healthCard, summarize } from '../src/features/health/cards.ts'
 import { checkIds, checks } from '../src/features/health/checks.ts'
 import { checkNow } from '../src/features/health/run-checks.ts'
+import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 
 /** What needs attention, worst first, each line with its fix. The checks are in src/features/health/checks/. */
 export default defineCommand({
@@ -59,6 +60,7 @@ export default defineCommand({
       ['qué (vms|contenedores) (se están quedando sin espacio|tienen el disco lleno)', 'check:filesystems'],
     ],
   },
+  lead: leadWithUps,
   examples: [
     { say: 'health', answers: true },
     { say: 'health backups', answers: true },

@@ -30,6 +30,7 @@ import {
   troubleLines,
 } from '../src/features/health/status-lines.ts'
 import { createReader } from '../src/features/incidents/cards/incident-lines.ts'
+import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { isShuttingDown } from '../src/features/power/planned-outage.ts'
 
 const maxProblemsInTitle = 2
@@ -174,6 +175,7 @@ export default defineCommand({
     ],
     es: ['(todo bien|cómo está todo|qué pasa|estado del clúster)'],
   },
+  lead: leadWithUps,
   examples: [{ say: 'status', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]

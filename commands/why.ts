@@ -7,6 +7,7 @@ import { createReader } from '../src/features/incidents/cards/incident-lines.ts'
 import { explainGuest, readWhySite } from '../src/features/incidents/verdicts/explain-guest.ts'
 import { explainNode } from '../src/features/incidents/verdicts/explain-node.ts'
 import { readNodeHistory } from '../src/features/incidents/verdicts/node-history.ts'
+import { leadWithPowerCut } from '../src/features/power/answers/power-lead.ts'
 
 /** What is the matter with a guest or a node: what is broken, what happens next, and what to do. */
 export default defineCommand({
@@ -56,6 +57,7 @@ export default defineCommand({
       ['por qué se (cayó|reinició|apagó) {node}', 'guest:{node}'],
     ],
   },
+  lead: leadWithPowerCut,
   examples: [
     { say: 'why web1', answers: true },
     { say: 'why vm:100', answers: true },

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { abortShortcut } from '../../src/features/power/answers/countdown-words.ts'
 
 /** Does what Abort on the card of a power cut does. It does not ask Proxmox. */
 export default defineCommand({
@@ -26,6 +27,7 @@ export default defineCommand({
     en: ['(abort|stop) the countdown'],
     es: ['(abortar|detener) la cuenta regresiva'],
   },
+  shortcut: abortShortcut,
   examples: [{ say: 'cluster abort', refuses: 'no-countdown' }],
   async plan({ cluster, channel, asker, say, services }) {
     const { upsCountdowns } = services

@@ -4,6 +4,7 @@ import { act, defineCommand } from '../../src/core/command.ts'
 import { acknowledgedAnswer, describeState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
 import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
+import { ackShortcut } from '../../src/features/power/answers/countdown-words.ts'
 
 const hoursByChoice = { '15m': 0.25, '1h': 1, '4h': 4, '8h': 8, '24h': 24 }
 
@@ -45,6 +46,7 @@ export default defineCommand({
     ],
     es: ['(enterado|yo me encargo|estoy en eso)', 'silenciar las alertas'],
   },
+  shortcut: ackShortcut,
   examples: [
     { say: 'incident ack', refuses: 'which-incident' },
     { say: 'incident ack i-4f2a9c for:4h', answers: true },

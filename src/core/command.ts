@@ -1,6 +1,6 @@
 import type { z } from 'zod'
 import type { Refused } from './errors.ts'
-import type { Bilingual, Language, Same, Values } from './language.ts'
+import type { Bilingual, Language, Locale, Same, Values } from './language.ts'
 import type { Field, Message } from './message.ts'
 import type { Need } from './needs.ts'
 import type { ProxmoxPort } from './ports.ts'
@@ -171,6 +171,20 @@ export interface PlanContext<A, E extends CommandWords> {
 /** src/app/services.ts lists them. */
 export type Services = import('./services.ts').Services
 
+/** Returns the card with what its reader must know first. It asks nothing of Proxmox. See orders/lead.ts. */
+export type Lead = (card: Message, about: { cluster: string; locale: Locale; services: Services }) => Promise<Message>
+
+/** Words that run a command at once, but only in a certain situation. See orders/shortcuts.ts. */
+export interface Shortcut {
+  matches(text: string): boolean
+  /** The exact line, if the cluster is in that situation. */
+  findLine(place: {
+    cluster: string
+    incidentOfThread: string | undefined
+    services: Services
+  }): Promise<string | undefined>
+}
+
 export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandWords = CommandWords> {
   /** Other groups that have this command too: `vm start` is also `ct start`. */
   also?: readonly string[]
@@ -218,6 +232,8 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandW
   text: Bilingual<E>
   examples: readonly Example[]
   phrases?: Phrases
+  shortcut?: Shortcut
+  lead?: Lead
   /** A read-only look at the cluster: answers, throws `Refused`, or returns the job. Chat wants it well within 3 s. */
   plan(context: PlanContext<z.output<S>, E>): Promise<Plan> | Plan
 }

@@ -11,9 +11,11 @@ import { type Action, type ActionId, offerCode, type Target } from './message.ts
 import { originalCard } from './orders/approvals.ts'
 import { decide } from './orders/decisions.ts'
 import { executeOrder } from './orders/execute.ts'
+import { withLeadsOnError } from './orders/lead.ts'
 import type { Order } from './orders/order.ts'
 import { answerCardKey, readLocale, readLocaleForLine, readOrder, tryReadLine } from './orders/read-order.ts'
 import { explainPresentRefusal } from './orders/schedule.ts'
+import { expandShortcut } from './orders/shortcuts.ts'
 import { redact } from './redact.ts'
 import { refusalMessage } from './refusal.ts'
 import { detectLanguage } from './resolver/interpret.ts'
@@ -60,8 +62,9 @@ export class Dispatch {
       if (answered) return await this.#clickFor(typed, answered, attempt)
 
       rememberCard(typed, card, services)
-      order = await readOrder(typed, locale, services)
-      if (tryReadLine(line, services.catalogue)?.isGroupAlone) await answerGroup(order, typed, services)
+      attempt.line = (await expandShortcut(typed, services)) ?? line
+      order = await readOrder({ ...typed, text: attempt.line }, locale, services)
+      if (tryReadLine(attempt.line, services.catalogue)?.isGroupAlone) await answerGroup(order, typed, services)
       else await executeOrder(order, services)
     } catch (thrown) {
       if (mayBeSentence(thrown)) return this.#resolve(typed, thrown, attempt)
@@ -199,6 +202,12 @@ export class Dispatch {
     const answer: Answer = await withHintButtons(message, { conversation, read, words, own }, this.#services)
     if (buttons.length > 0) answer.message.actions = [...buttons, ...(answer.message.actions ?? [])]
     if (error instanceof Refused && error.code !== 'internal') answer.onlyTo = identity
+
+    if (read?.entry.command.lead) {
+      const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }
+      if (thread !== undefined) typed.thread = thread
+      Object.assign(answer, await withLeadsOnError(answer, { typed, locale, error }, this.#services))
+    }
     await this.#answer(attempt, answer)
   }
 

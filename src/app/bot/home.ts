@@ -14,6 +14,7 @@ import type { Message, Target } from '../../core/message.ts'
 import { listCopies } from '../../core/orders/approvals.ts'
 import { knownClusters } from '../../core/orders/choose-cluster.ts'
 import { checkDecider } from '../../core/orders/deciders.ts'
+import { withLead } from '../../core/orders/lead.ts'
 import type { Order, PendingOrder } from '../../core/orders/order.ts'
 import { planOrder } from '../../core/orders/planning.ts'
 import { readLocale, readOrder } from '../../core/orders/read-order.ts'
@@ -116,6 +117,14 @@ export class HomeReader {
     const order = await unlessRefused(readOrder(typed, locale, services))
     if (!order) return undefined
 
+    // The lead is not cached, so that a power cut shows at once.
+    const status = await this.#readCachedStatus(order, locale)
+    return { ...status, message: await withLead(status.message, order, services) }
+  }
+
+  async #readCachedStatus(order: Order, locale: Locale): Promise<Status> {
+    const services = this.#services
+    const { cluster } = order
     const rights = await requesterRights(order, services)
     const key = JSON.stringify([cluster, locale, rights])
     const reading = this.#statuses.get(key, () => this.#askStatus(order))

@@ -95,9 +95,16 @@ function summaryBlock({ title, state, text }: HomeEntry['message']): SectionBloc
   return { type: 'section', text: mrkdwn(text ? `${head}\n${cutEscaped(text, limits.text)}` : head) }
 }
 
-function verdictBlock(name: string, { title, state, error }: Message, clusterCount: number): KnownBlock {
+function verdictBlock(name: string, { title, state, text, error, actions }: Message, clusterCount: number): KnownBlock {
   const needsName = clusterCount > 1 && !title.includes(name)
-  return summaryBlock({ title: needsName ? `${name}: ${title}` : title, state, text: error?.says ?? '' })
+
+  // A button needs a card, so the tab shows the line of one that cannot wait.
+  const urgent = actions?.find(({ style }) => style === 'danger')
+  const clusterArgument = clusterCount > 1 ? ` cluster:${name}` : ''
+  const urgentLine = urgent && `${urgent.label}: \`/pve ${urgent.line}${clusterArgument}\``
+
+  const lines = [text, urgentLine, error?.says].filter(Boolean)
+  return summaryBlock({ title: needsName ? `${name}: ${title}` : title, state, text: lines.join('\n') })
 }
 
 function entryBlocks(entries: HomeEntry[], links: ReadonlyMap<string, string>, language: Language): KnownBlock[] {
@@ -118,8 +125,7 @@ function clusterBlocks(name: string, status: Message, language: Language, budget
   const fields = (status.fields ?? []).filter((field) => !isShellField(field))
   const mainFields = fields.filter((field) => !isDetail(field))
 
-  const blocks = status.text ? [section(budget.escaped(status.text, limits.section))] : []
-  blocks.push(...fieldBlocks(mainFields, language, budget))
+  const blocks: KnownBlock[] = fieldBlocks(mainFields, language, budget)
   if (status.table?.rows.length) blocks.push(rowsBlock(status.table, language))
   blocks.push(...detailBlocks(fields.filter(isDetail), language, budget))
 

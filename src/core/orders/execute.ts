@@ -19,6 +19,7 @@ import type { Field, Message } from '../message.ts'
 import { convertArguments, listMissingArguments } from '../parsing/parse.ts'
 import { hashEssentials } from './agreed-plan.ts'
 import { askToConfirm } from './approvals.ts'
+import { withLead } from './lead.ts'
 import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from './order.ts'
 import { auditOrder, planForReaders, planHash, readPlanClock, withProgress } from './planning.ts'
 import { readOrder } from './read-order.ts'
@@ -77,7 +78,7 @@ export async function followPlan(
     const { isPrivate, ...message } = plan.answer
     const isForRequesterOnly = isPrivate && !isDirectMessage({ identity: order.requester, target: order.target })
     const addressed = isForRequesterOnly ? { ...order, onlyTo: order.requester } : order
-    return showAnswer(addressed, { state: 'info', ...message }, services, form)
+    return showAnswer(addressed, await withLead({ state: 'info', ...message }, order, services), services, form)
   }
   if (order.explain)
     return showAnswer(order, explainedCard(order, plan, services.words[order.language]), services, form)

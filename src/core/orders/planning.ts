@@ -14,6 +14,7 @@ import { refuseUnlessItCanWait } from '../parsing/due-order.ts'
 import { convertArguments } from '../parsing/parse.ts'
 import type { ProxmoxPort, Words } from '../ports.ts'
 import { steadyNow } from '../time.ts'
+import { withLead } from './lead.ts'
 import { nameClusterInPlan } from './name-cluster.ts'
 import { noNode, type Order } from './order.ts'
 import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
@@ -101,9 +102,9 @@ export async function withProgress<T>(order: Order, services: DispatchServices, 
   const { say } = services.words[order.language]
   const timer = setTimeout(() => {
     const text = fill(say.reading, { cluster: order.cluster })
-    showOnCard(order, { title: shortTitle(order.line), state: 'running', text }, CardStage.interim, services).catch(
-      (error) => services.report(error, { card: order.card }),
-    )
+    withLead({ title: shortTitle(order.line), state: 'running', text }, order, services)
+      .then((message) => showOnCard(order, { ...message, state: 'running' }, CardStage.interim, services))
+      .catch((error) => services.report(error, { card: order.card }))
   }, progressAfterMs)
 
   try {

@@ -153,6 +153,8 @@ export const spanish: Vocabulary = {
     failover: 'conmutacion',
     quorum: 'voto',
     snapshots: 'instantaneas, fotos, ultimo snapshot, ultima instantanea',
+    ups: `electricidad, no hay luz, no hay energia, no hay corriente, hay corriente, sin luz, tenemos luz, corte de energia,
+      corte electrico, se fue la corriente, se fue la energia, cuanto falta para el apagado`,
     backups:
       'respaldos, ultimo respaldo, ultimo backup, copias de seguridad, copias, respaldada, respaldado, respaldadas',
     updates: 'actualizaciones, actualizacion, parches, al dia',

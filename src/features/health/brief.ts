@@ -5,6 +5,7 @@ import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { fill } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { holds } from '../../core/roles.ts'
+import { leadWithUps } from '../power/answers/power-lead.ts'
 import { buildOutageMessage } from '../power/planned-outage.ts'
 import { describeCount, healthCard, type Summary, summarize } from './cards.ts'
 import type { Brief } from './health-store.ts'
@@ -24,8 +25,9 @@ export async function postBrief(services: DispatchServices, brief: Brief, runId:
     return describeUnreadCluster(services, brief)
   })
 
+  const message = await leadWithUps(content.message, { cluster, locale: brief, services })
   const key = `h-${services.hash(runId)}`
-  await services.outbox.put({ ...content, key, target, language, cluster, order: CardStage.final })
+  await services.outbox.put({ ...content, message, key, target, language, cluster, order: CardStage.final })
 }
 
 /** Nobody else can switch off a brief in somebody's direct messages, so it stops when that person loses their role. */

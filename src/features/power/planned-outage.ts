@@ -11,6 +11,7 @@ const en = {
   title: 'Cluster {cluster} is shut down',
   person: 'Cluster {cluster} does not answer because it was shut down on request, on {time}.',
   ups: 'Cluster {cluster} does not answer because Quorum shut it down on {time}: its UPS was on battery.',
+  nut: 'Cluster {cluster} does not answer because Quorum shut it down on {time}: NUT had ordered it (FSD).',
   hint: 'To bring it back as it was: `cluster start`',
   button: 'Start the cluster',
 }
@@ -19,6 +20,7 @@ const es: typeof en = {
   title: 'El clúster {cluster} está apagado',
   person: 'El clúster {cluster} no responde porque alguien pidió apagarlo, el {time}.',
   ups: 'El clúster {cluster} no responde porque Quorum lo apagó el {time}: su UPS funcionaba con batería.',
+  nut: 'El clúster {cluster} no responde porque Quorum lo apagó el {time}: NUT lo había ordenado (FSD).',
   hint: 'Para dejarlo como estaba: `cluster start`',
   button: 'Encender el clúster',
 }
@@ -59,10 +61,13 @@ async function describePlannedOutage(
   const commandedAtMs = findLastCommandMs(record)
   if (commandedAtMs === 0) return undefined
 
+  const { outage } = await power.readUpsState(cluster)
+  const orderedBy = record.orderedBy === 'ups' && outage?.isOrderedOnMains ? 'nut' : record.orderedBy
+
   const texts = { en, es }[locale.language]
   const values = { cluster, time: moment(commandedAtMs, locale) }
   const { hint, button } = texts
-  return { title: fill(texts.title, values), says: fill(texts[record.orderedBy], values), hint, button }
+  return { title: fill(texts.title, values), says: fill(texts[orderedBy], values), hint, button }
 }
 
 /** The same as a message of its own, for a place in which nobody has typed a command. */

@@ -1,0 +1,117 @@
+/**
+ * Puts the UPS at the top of the answers that people take for "all is well": `status`, `down`, `health`, `why` and the brief.
+ *
+ * Proxmox knows nothing of a power cut, so a cluster with a minute of battery left looks healthy to it. The card then becomes:
+ *
+ *     ❌ Power failure: main runs on battery, about 9 min left
+ *     Quorum shuts the cluster down in 42 s (3 Mar, 03:12:40), unless you abort it.   [Abort]
+ */
+import { withField } from '../../../core/cards/marks.ts'
+import type { Lead } from '../../../core/command.ts'
+import { fill, type Locale } from '../../../core/language.ts'
+import { type Action, commandButton, type Message } from '../../../core/message.ts'
+import { formatDuration, moment } from '../../../core/time.ts'
+import { describeBattery, describeUpsFault, describeUpsSource, describeUpsWarning } from '../nut/texts.ts'
+import { leadTexts } from './texts.ts'
+import { isAbortable, type OnBattery, readUpsSituation, type UpsSituation } from './ups-situation.ts'
+
+interface About {
+  cluster: string
+  locale: Locale
+}
+
+/** For a verdict on the whole cluster. A green title is that verdict, and no longer true, so it is dropped. */
+export const leadWithUps: Lead = async (card, about) => {
+  const situation = await readUpsSituation(about.services.power, about.cluster)
+  if (situation.kind === 'fine') return card
+  if (situation.kind !== 'on-battery') return withUpsWarning(card, situation, about)
+
+  const hasOwnNews = card.state !== 'ok' && card.state !== 'running' && (!card.error || card.text !== undefined)
+  return withPowerCut(hasOwnNews ? withOpening(card, `${card.title}.`) : card, situation, about)
+}
+
+/** For an answer about one guest or node, which a worn battery does not concern. */
+export const leadWithPowerCut: Lead = async (card, about) => {
+  const situation = await readUpsSituation(about.services.power, about.cluster)
+  if (situation.kind !== 'on-battery') return card
+
+  const { nothingToDo } = about.services.words[about.locale.language].ha.outlook
+  const fields = card.fields?.filter(({ value }) => value !== nothingToDo) ?? []
+  return withPowerCut(withOpening({ ...card, fields }, `${card.title}.`), situation, about)
+}
+
+/** For an answer that tells of the battery itself. */
+export const leadWithCountdown: Lead = async (card, { services, cluster, locale }) => {
+  const { outage } = await services.power.readUpsState(cluster)
+  return card.state === 'ok' ? card : withCountdown(card, outage, locale)
+}
+
+function withPowerCut(card: Message, situation: OnBattery, { cluster, locale }: About): Message {
+  const { status, outage, lastAnswerAtMs } = situation
+  const say = leadTexts[locale.language]
+
+  const sentences: string[] = []
+  if (lastAnswerAtMs !== undefined) sentences.push(fill(say.lastAnswer, { time: moment(lastAnswerAtMs, locale) }))
+  if (status.isForcedShutdown) sentences.push(describeUpsSource(status, locale.language))
+  sentences.push(describeBattery(status, locale.language))
+  sentences.push(...(status.warnings ?? []).map((warning) => describeUpsWarning(warning, locale.language)))
+
+  const stages: Partial<Record<string, string>> = say.stages
+  const next = outage && stages[outage.stage]
+  if (next) sentences.push(next)
+
+  const runtime = formatDuration(status.runtimeSeconds ?? 0)
+  const title = fill(say.titles[chooseTitle(situation)], { cluster, runtime })
+  const led = withCountdown(withOpening({ ...card, title }, sentences.join(' ')), outage, locale)
+
+  // Programs tell an error by its state.
+  if (!card.error) led.state = 'failed'
+  return led
+}
+
+function chooseTitle({ status, lastAnswerAtMs }: OnBattery): keyof (typeof leadTexts)['en']['titles'] {
+  if (status.isOrderedOnMains) return 'ordered'
+  if (lastAnswerAtMs !== undefined) return 'silentOnBattery'
+  return status.runtimeSeconds === undefined ? 'battery' : 'runtime'
+}
+
+function withCountdown(card: Message, outage: OnBattery['outage'], locale: Locale): Message {
+  if (!outage || !isAbortable(outage)) return card
+
+  const say = leadTexts[locale.language]
+  const endsAtMs = outage.countdown?.state === 'running' ? outage.countdown.endsAtMs : 0
+  const leftSeconds = Math.floor((endsAtMs - Date.now()) / 1000)
+  const values = { time: moment(endsAtMs, locale, 'second'), left: formatDuration(Math.max(0, leftSeconds)) }
+  const deadline = leftSeconds > 0 ? fill(say.deadline, values) : say.due
+
+  const abort: Action = { ...commandButton('cluster abort', say.abort), style: 'danger' }
+  return { ...withOpening(card, deadline), actions: [abort, ...(card.actions ?? [])] }
+}
+
+function withUpsWarning(
+  card: Message,
+  situation: Extract<UpsSituation, { kind: 'silent' | 'warning' }>,
+  { cluster, locale: { language } }: About,
+): Message {
+  const say = leadTexts[language]
+  const sentences: string[] = []
+  if (situation.kind === 'silent') {
+    sentences.push(describeUpsFault(situation.fault, language).says, say.blind)
+  } else {
+    if (situation.isBatteryLow) sentences.push(say.lowOnMains)
+    sentences.push(...situation.warnings.map((warning) => describeUpsWarning(warning, language)))
+  }
+
+  const named = withField(card, { name: fill(say.field, { cluster }), value: sentences.join(' '), tone: 'warning' })
+  if (card.state !== 'ok') return named
+  return { ...named, state: 'warning', title: fill(say.titles[situation.kind], { cluster }) }
+}
+
+/** Adds a first line for programs and for people, who may see an abridged card. */
+function withOpening(card: Message, opening: string): Message {
+  const prepend = (text: string | undefined): string => (text ? `${opening}\n${text}` : opening)
+
+  const opened = { ...card, text: prepend(card.text) }
+  if (card.abridged) opened.abridged = { ...card.abridged, text: prepend(card.abridged.text) }
+  return opened
+}
