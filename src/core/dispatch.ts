@@ -4,6 +4,7 @@ import { shortTitle } from './cards/order-card.ts'
 import { type Card, CardStage } from './cards/outbox.ts'
 import { Refused, Unavailable } from './errors.ts'
 import type { CardClick, Click, DispatchServices, TypedLine } from './events.ts'
+import { bestEffort } from './evidence/observed.ts'
 import { dateButtons } from './guests/guest-identity.ts'
 import { jobClicks } from './job.ts'
 import { fill, type Locale } from './language.ts'
@@ -206,7 +207,8 @@ export class Dispatch {
     if (read?.entry.command.lead) {
       const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }
       if (thread !== undefined) typed.thread = thread
-      Object.assign(answer, await withLeadsOnError(answer, { typed, locale, error }, this.#services))
+      const leading = withLeadsOnError(answer, { typed, locale, error }, this.#services)
+      Object.assign(answer, await bestEffort(leading, 'the error must be answered, and is not green'))
     }
     await this.#answer(attempt, answer)
   }

@@ -6,6 +6,7 @@ import { startIncidentUpdaters } from '../../../src/app/worker/incidents.ts'
 import { homeView } from '../../../src/chat/slack/home.ts'
 import { ShutdownStore } from '../../../src/features/power/shutdown-store.ts'
 import { newState } from '../../../src/features/watch/state.ts'
+import { startUps } from '../../../src/simulator/ups/nut-server.ts'
 import { onRequests } from '../../bench/requests.ts'
 import { makeShutdownRecord } from '../../features/power/shutdown-records.ts'
 import { listen, listenAndHangUp } from '../../fixtures/tcp.ts'
@@ -71,6 +72,26 @@ test('it begins with the verdict of `status`, in the language of the person', as
   expect(read({ blocks: home.blocks[0] })).toBe(read({ blocks: card.blocks[0] }))
   expect(read(home)).toMatch(/Waiting for you None Open incidents None Cluster main .*pve3/s)
   expect(read(await openHome('ana'))).toMatch(/Tus pendientes Ninguno Incidentes abiertos Ninguno Clúster main/)
+})
+
+test('a power cut leads the tab, also while no worker runs', async () => {
+  const { sim, folder } = installation
+  const ups = await startUps(sim.cluster, { pace: 'real' })
+  onTestFinished(() => ups.close())
+  const cluster = {
+    name: 'main',
+    endpoints: sim.endpoints,
+    tokens: { read: sim.readToken, act: sim.token },
+    tls: { ca: `${folder}/ca.pem` },
+    ups: { address: `127.0.0.1:${ups.address.port}` },
+  }
+  await startBot({ clusters: [cluster] })
+  expect(read(await openHome('luis'))).not.toContain('battery')
+
+  ups.change({ mains: 'off' })
+  const readVerdict = async () => read({ blocks: (await openHome('luis')).blocks[0] })
+  await expect.poll(readVerdict, { timeout: 60_000, interval: 1000 }).toContain('main runs on battery')
+  ups.change({ mains: 'on' })
 })
 
 test('somebody without a role learns nothing about the cluster, also after others have looked', async () => {
