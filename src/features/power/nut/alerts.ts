@@ -76,6 +76,6 @@ function followWarning(alert: WarningAlert, current: UpsWarning | undefined, now
 
 /** The first poll of a process ends no offer, because the process before it may have been killed before it made one. */
 function endOffer(alert: WarningAlert, { nowMs, witnessed }: Facts): WarningAlert {
-  const isDone = witnessed?.sinceOwnPollMs !== undefined && Math.abs(nowMs - alert.sinceMs) >= offerForMs
+  const isDone = witnessed.sinceOwnPollMs !== undefined && Math.abs(nowMs - alert.sinceMs) >= offerForMs
   return isDone ? { ...alert, isOffered: false } : alert
 }

@@ -49,7 +49,7 @@ export function followForcedFlag(state: UpsState, look: Look): ForcedFlag | unde
   if (!hasWarning(reading, 'forced-flag')) return undefined
 
   if (forcedFlag === 'left-over') return 'left-over'
-  if (forcedFlag === 'settled') return witnessed?.hasSeenNoFlag ? 'settled' : 'left-over'
+  if (forcedFlag === 'settled') return witnessed.hasSeenNoFlag ? 'settled' : 'left-over'
   if (reading.source === 'battery') return 'set-on-battery'
 
   if (!rule) return 'left-over'
@@ -63,5 +63,5 @@ function judgeNewFlagOnMains({ outage }: UpsState, look: Look): ForcedFlag {
   const wasOnBattery = outage?.status.source === 'battery' && !outage.isStatusOutdated
   if (wasOnBattery && judgeAbsence(outage, look) === 'none') return 'set-on-battery'
 
-  return look.witnessed?.hasSeenNoFlag ? 'set-on-mains' : 'left-over'
+  return look.witnessed.hasSeenNoFlag ? 'set-on-mains' : 'left-over'
 }

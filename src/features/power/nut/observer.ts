@@ -33,7 +33,7 @@ export class UpsObserver {
 
   /** Call it once this poll, or that of a faster worker, is stored. */
   note({ reading, witnessed }: Facts): void {
-    this.#polledAtMs = witnessed?.monotonicMs
+    this.#polledAtMs = witnessed.monotonicMs
     if (reading.state === 'read' && !hasWarning(reading, 'forced-flag')) this.#hasSeenNoFlag = true
   }
 }
@@ -45,7 +45,7 @@ const measureSincePoll = (outage: Outage, nowMs: number): number => nowMs - (out
 /** Returns a copy of the outage in which every wait has as long to go as if nobody had set the clock. */
 export function followClock(stored: Outage, { nowMs, witnessed }: Moment): Outage {
   const outage = structuredClone(stored)
-  if (witnessed?.sinceOwnPollMs === undefined) return outage
+  if (witnessed.sinceOwnPollMs === undefined) return outage
 
   const claimedMs = measureSincePoll(outage, nowMs)
   const stepMs = claimedMs < 0 ? claimedMs : Math.max(0, claimedMs - witnessed.sinceOwnPollMs)
@@ -66,6 +66,6 @@ export function judgeAbsence(outage: Outage, { nowMs, witnessed }: Moment): 'non
   if (absenceMs < silenceGraceMs) return 'none'
 
   // A machine that has booted has got its power back. One without a hardware clock goes on from the time of its halt.
-  const hasBooted = witnessed !== undefined && witnessed.machineUptimeMs < absenceMs + silenceGraceMs
+  const hasBooted = witnessed.machineUptimeMs < absenceMs + silenceGraceMs
   return hasBooted || absenceMs > longestAbsenceMs ? 'long' : 'short'
 }

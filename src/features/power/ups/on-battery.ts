@@ -95,7 +95,6 @@ function followRule(outage: Outage, rule: UpsRule, facts: Facts): Stage {
   if (!isConfirmed) return outage.countdown?.state === 'running' ? 'counting' : waitingStage
 
   const endsAtMs = isUrgent ? nowMs : findCountdownEnd(outage, rule, facts)
-  outage.page ??= { state: 'due' }
   if (nowMs < endsAtMs) {
     outage.countdown = { state: 'running', endsAtMs }
     outage.notices.countdown ??= { atMs: nowMs }

@@ -81,9 +81,6 @@ export interface RuleOrder {
   end?: { state: JobView['state']; atMs: number }
 }
 
-/** What became of the page to the person on call. */
-export type PageResult = { state: 'nobody' } | { state: 'sent' | 'unreachable' | 'limited'; personName: string }
-
 /** A message of its own, because an edit of the card notifies nobody. Each is posted at most once in an outage. */
 export type NoticeKind =
   | 'countdown'
@@ -129,7 +126,6 @@ export interface Outage {
   /** The rule has ordered a shutdown that no start has followed to its end. */
   owesStart: boolean
 
-  page?: { state: 'due' } | PageResult
   notices: Partial<Record<NoticeKind, { atMs: number }>>
 }
 
@@ -147,7 +143,7 @@ export interface Witnessed {
 export interface Facts {
   /** When the UPS was asked. */
   nowMs: number
-  witnessed?: Witnessed
+  witnessed: Witnessed
   reading: Exclude<UpsReading, { state: 'not-configured' }>
   rule: UpsRule | undefined
   record: Pick<ShutdownRecord, 'phase' | 'orderedBy' | 'nodes' | 'lastMeasured'> | undefined

@@ -39,6 +39,7 @@ export class PowerFailure {
   state: UpsState = { version: 0 }
   readonly facts: Facts = {
     nowMs: Date.UTC(2026, 11, 17, 3, 12),
+    witnessed: new UpsObserver().recall(),
     reading: readings.mains,
     rule,
     record: undefined,
