@@ -92,6 +92,11 @@ const broken: Record<string, Project[]> = {
   'only judgeLiveness compares the status of a node': [
     { 'src/cluster/ha/up.ts': `const isUp = node.status !== 'offline'` },
   ],
+  'a wait inside a process is measured with steadyNow': [
+    { 'src/engine/jobs/wait.ts': 'const deadlineMs = Date.now() + 1000' },
+    { 'src/engine/jobs/wait.ts': 'class Wait { #beganAtMs = Date.now() }' },
+    { 'src/app/bot/pace.ts': 'const pace = new Pace(() => Date.now() * tempo)' },
+  ],
   'no folder is named utils': [{ 'src/engine/jobs/utils/sleep.ts': '' }, { 'test/util/ports.ts': '' }],
   'a relative import ends in .ts': [
     { 'src/engine/jobs/queue.ts': `import { lock } from './lock.js'` },

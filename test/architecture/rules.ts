@@ -118,6 +118,8 @@ export interface Rule {
 const droppedError =
   /\.catch\(\s*(?:unknown|\(\w*\)(?:: [^=]+)? =>\s*(?:undefined|null|true|false|\d+|\[\]|\(\{\}\)|'[^']*'(?: as const)?)),?\s*\)/
 const nodeStatusComparison = /\bstatus [!=]== '(?:online|offline)'/
+/** A time in a private field or a deadline stays in its process, so it needs no time of day. */
+const wallClockWait = /(?:#\w+|\bdeadline\w*) (?:\?\?)?= Date\.now\(\)|Date\.now\(\) \*/
 
 /** These read no cluster, or are the judges themselves. */
 const needsNoEvidence = /^(?:test|src\/(?:simulator|chat\/web\/page|core\/evidence))\//
@@ -144,6 +146,7 @@ export const rules: readonly Rule[] = [
   },
   { says: 'a failure becomes a value only through observe or bestEffort', faults: findInProduct(droppedError) },
   { says: 'only judgeLiveness compares the status of a node', faults: findInProduct(nodeStatusComparison) },
+  { says: 'a wait inside a process is measured with steadyNow', faults: findInProduct(wallClockWait) },
   { says: 'our files import each other in no circle', faults: circles },
 ]
 
