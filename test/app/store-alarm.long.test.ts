@@ -109,14 +109,6 @@ test.concurrent('a full disk is announced once by two bots, with the lines for a
   const site = await startSite(context, 'none')
   const { installation, redis, slack, pushover, bot, inChannels, withLuis } = site
   await site.startBot()
-  // The first bot learns with its next probe that the second one speaks first.
-  const monitor = await redis.monitor()
-  const renewals = new Set<string | undefined>()
-  monitor.on('monitor', (_time, args: string[]) => {
-    if (args[0] === 'eval' && args.includes(`${prefix}:store-alarm:bot:lease`)) renewals.add(args.at(-2))
-  })
-  await until(() => renewals.size === 2, 'a probe of each bot')
-  monitor.disconnect()
 
   // A snapshot that cannot be saved gives the MISCONF of a full disk.
   const obstacle = join(installation.folder, 'redis', 'dump.rdb')

@@ -20,8 +20,7 @@ export interface Announcement {
   isAlert: boolean
   ended: readonly OpenAlert[]
   contacts: readonly Contact[]
-  /** Another process sends the same, if it is alive. */
-  isStandby: boolean
+  turn: AlarmMemory['turn']
   messageIn(language: Language): Message
 }
 
@@ -94,7 +93,7 @@ export class Announcer {
       isAlert,
       ended,
       contacts: [...contactsByPerson.values()],
-      isStandby: turn === 'standby',
+      turn,
       messageIn: (language) => describeNotice(notice, language, nodeNames === 'unknown' ? [] : nodeNames),
     }
   }

@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { hostname } from 'node:os'
 import { z } from 'zod'
 import type { Turns } from '../../cluster/access/oncall-plan.ts'
 import { languages } from '../../core/language.ts'
@@ -32,8 +33,8 @@ const outageIdLivesMs = 15_000
 const leaseMs = 6000
 
 /**
- * Renews the id and the lease. A new process takes the lease, since its holder may be the one that it replaces.
- * KEYS id lease; ARGV newId usedId process isNew. Returns the id and the holder.
+ * Renews the id and the lease.
+ * KEYS id lease; ARGV newId usedId process takesLease. Returns the id and the holder.
  */
 const agreeScript = `
 local id, holder = unpack(redis.call('MGET', KEYS[1], KEYS[2]))
@@ -47,7 +48,7 @@ export class AlarmMemory {
   /** Of the processes of a group, the `first` one speaks. The others stand in for it. */
   turn: 'first' | 'standby' | 'unknown' = 'unknown'
   readonly #runtime: Runtime
-  readonly #group: string
+  readonly #role: 'bot' | 'worker'
   readonly #path: string | undefined
   readonly #oncall: ReturnType<typeof openOncall>
   readonly #recipients: ReturnType<typeof openRecipients>
@@ -55,10 +56,10 @@ export class AlarmMemory {
   #savedJson = ''
   #usedId = ''
 
-  constructor(runtime: Runtime, { group, path }: { group: string; path: string | undefined }) {
+  constructor(runtime: Runtime, { role, path }: { role: 'bot' | 'worker'; path: string | undefined }) {
     const failingFast = { ...runtime, queueRedis: runtime.requestRedis }
     this.#runtime = runtime
-    this.#group = group
+    this.#role = role
     this.#path = path
     this.#oncall = openOncall(failingFast)
     this.#recipients = openRecipients(failingFast)
@@ -86,8 +87,13 @@ export class AlarmMemory {
 
   async agreeWithOthers(): Promise<void> {
     const { requestRedis, prefix, process } = this.#runtime
-    const keys = [`${prefix}:store-alarm:id`, `${prefix}:store-alarm:${this.#group}:lease`]
-    const args = [randomUUID(), this.#usedId, process, String(this.turn === 'unknown')]
+    // A worker cannot see what another has sent, so a standby is silent. Hence one speaks on each machine, which can fail
+    // together with Redis, and a new one takes the lease from the worker that it may have replaced.
+    const group = this.#role === 'bot' ? 'bot' : `worker-${hostname()}`
+    const takesLease = this.#role === 'worker' && this.turn === 'unknown'
+
+    const keys = [`${prefix}:store-alarm:id`, `${prefix}:store-alarm:${group}:lease`]
+    const args = [randomUUID(), this.#usedId, process, String(takesLease)]
     const [outageId, holder] = (await requestRedis.eval(agreeScript, 2, ...keys, ...args)) as [string, string]
 
     this.turn = holder === process ? 'first' : 'standby'

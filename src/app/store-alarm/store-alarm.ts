@@ -3,7 +3,6 @@
  * like good news. Each bot and worker probes Redis and uses the ways for which it has the secrets. The alarm only speaks:
  * without a journal, a change in Proxmox could be sent twice, and could not be put back.
  */
-import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { bestEffort } from '../../core/evidence/observed.ts'
 import { pause } from '../../core/pause.ts'
@@ -39,15 +38,13 @@ export class StoreAlarm {
 
   constructor(runtime: Runtime, options: AlarmOptions) {
     const { role, environment, listDeliveries } = options
-    // A worker cannot see what another has sent, and a machine can fail together with Redis. So one speaks on each machine.
-    const group = role === 'bot' ? role : `${role}-${hostname()}`
     // Each lab begins with an empty store.
     const path = runtime.labTime ? undefined : join(environment.dataDir, `alarm-${runtime.prefix}-${role}.json`)
 
     this.#runtime = runtime
     this.#options = options
     this.#power = openPower(runtime)
-    this.#memory = new AlarmMemory(runtime, { group, path })
+    this.#memory = new AlarmMemory(runtime, { role, path })
     this.#announcer = new Announcer(runtime, this.#memory, listDeliveries)
     if (this.#memory.alerts.length > 0) this.#outage.state = 'announced'
   }

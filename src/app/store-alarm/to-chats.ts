@@ -12,7 +12,7 @@ import { listClusterChannels } from '../cluster-channels.ts'
 import type { Runtime } from '../runtime.ts'
 import type { Announcement, Delivery, ListDeliveries } from './announcer.ts'
 
-/** A standby bot waits between one and two of these, and then finds the message of a faster bot in the channel. */
+/** Any bot but the first waits between one and two of these, and then finds the message of a faster bot in the channel. */
 const standbyDelayMs = 8000
 
 interface Poster {
@@ -36,7 +36,7 @@ export function deliverToChats(runtime: Runtime, held: HeldMessages): ListDelive
 
       return {
         to: target,
-        delayMs: announcement.isStandby ? ownDelayMs : 0,
+        delayMs: announcement.turn === 'first' ? 0 : ownDelayMs,
         async send(): Promise<string> {
           const poster = posters.get(platform) ?? openPoster(platform, runtime)
           posters.set(platform, poster)

@@ -15,10 +15,10 @@ export function deliverToPhones({ config }: Runtime): ListDeliveries {
   const pushover = application?.token && new Pushover({ url: application.url, token: application.token })
 
   return (announcement) => {
-    const { id, isAlert, isStandby, cluster, ended, contacts } = announcement
+    const { id, isAlert, turn, cluster, ended, contacts } = announcement
     // Nobody can look up whether the first worker has sent it. In a power cut, twice is better than never.
     const isAboutPower = cluster !== undefined
-    if (isStandby && !isAboutPower) return []
+    if (turn === 'standby' && !isAboutPower) return []
 
     const deliveries = listPagerDeliveries(announcement, config)
     for (const { person, language } of contacts) {

@@ -58,7 +58,7 @@ export function streamRoute(app: Hono<Signed>, ports: StreamPorts): void {
         const woken = new Promise<void>((resolve) => {
           wake = resolve
         })
-        const changed = await read(seq).catch((error: unknown) =>
+        const changed = await read(seq).catch(async (error: unknown) =>
           error instanceof ApiFault ? ('ended' as const) : readHeld(seq),
         )
         if (changed === 'ended') break
