@@ -168,8 +168,8 @@ function guardPowerRecords({ queueRedis, prefix }: Runtime, guarded: Guard): voi
 }
 
 function nameDecision({ outage }: UpsState): string {
-  const { stage, order, page, notices = {} } = outage ?? {}
-  return `ups ${JSON.stringify([stage, order?.kind, order?.end?.state, page?.state, Object.keys(notices)])}`
+  const { stage, order, notices = {} } = outage ?? {}
+  return `ups ${JSON.stringify([stage, order?.kind, order?.end?.state, Object.keys(notices)])}`
 }
 
 function nameRecord({ phase, haChange, ignoredSids = [], cephFlags, guests, nodes }: ShutdownRecord): string {
