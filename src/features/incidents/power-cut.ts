@@ -3,7 +3,7 @@
  * are off. It opens with the first reading on battery, but most cuts are over in seconds: only a later event notifies people.
  */
 import type { Bilingual, Language } from '../../core/language.ts'
-import type { Message } from '../../core/message.ts'
+import type { Field, Message } from '../../core/message.ts'
 import { moment, splitMoments } from '../../core/time.ts'
 import type { Reader } from './cards/incident-lines.ts'
 import type { Incident, IncidentEvent } from './incidents.ts'
@@ -52,6 +52,18 @@ export function readPowerCutCard({ powerCut }: Incident, reader: Reader): PowerC
   const card = powerCut.cards[reader.language]
   const fields = card.fields.map((field) => ({ ...field, value: inReadersZone(field.value) }))
   return { ...card, text: inReadersZone(card.text), fields }
+}
+
+const oncallTexts: Bilingual<{ name: string; nobody: string }> = {
+  en: { name: 'On call', nobody: 'Nobody has been notified.' },
+  es: { name: 'De guardia', nobody: 'No se ha avisado a nadie.' },
+}
+
+/** Before a shutdown, the channel must see whether anybody was woken. Programs read this field by its name. */
+export function buildOncallField(incident: Incident, notified: string, { language }: Reader): Field {
+  const { name, nobody } = oncallTexts[language]
+  const lacksPerson = notified === '' && judgePowerCut(incident) === 'urgent'
+  return { name, value: lacksPerson ? nobody : notified }
 }
 
 /** The buttons of the UPS rule run in the cluster of their card, while those of other incidents ask the incident. */

@@ -10,7 +10,7 @@ import { describeFaultOutcome, faultIncidentTitle, isFaultIncident, listFaultEvi
 import { describeUnseenBeginning, formatDowntime, formatSpan } from '../faults/time-ranges.ts'
 import { type Affected, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
 import { cephOutageOf, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
-import { readPowerCutCard } from '../power-cut.ts'
+import { buildOncallField, isPowerCut, readPowerCutCard } from '../power-cut.ts'
 import { describeFailedBackups, failedBackupsOf } from './failed-backups.ts'
 import { aboutGuests, joinSentences, listNames, nameOf } from './guest-sentences.ts'
 import {
@@ -301,7 +301,12 @@ function listFields(incident: Incident, outlook: IncidentOutlook | undefined, re
   const state = { name: labels.state, value: describeState(incident, reader) }
   fields.push(incident.state === 'open' ? asDetail(state) : state)
   fields.push({ name: labels.announced, value: describeMaintenance(incident, reader) })
-  fields.push(asDetail({ name: labels.told, value: notificationsText(incident, reader) }))
+  const notified = notificationsText(incident, reader)
+  fields.push(
+    isPowerCut(incident)
+      ? buildOncallField(incident, notified, reader)
+      : asDetail({ name: labels.told, value: notified }),
+  )
 
   if (outlook) {
     const { previous, cluster } = incident
