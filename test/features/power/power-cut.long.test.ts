@@ -56,6 +56,8 @@ interface Story {
   language: Language
   fullBattery: Variables
   firstToAct: 'quorum' | 'upsmon'
+  /** Why the cluster is off, in the answer to `status`. */
+  reason: string
   begin(machine: { nut: RealNut; upsmon: RealUpsmon }, cut: PowerCut): Promise<void>
 }
 
@@ -70,6 +72,7 @@ const stories: Story[] = [
     language: 'es',
     fullBattery: withRuntime,
     firstToAct: 'quorum',
+    reason: 'su UPS funcionaba con',
     begin: ({ nut }) => nut.set({ 'battery.charge': '49', 'battery.runtime': '880', 'ups.status': 'OB' }),
   },
   {
@@ -78,6 +81,7 @@ const stories: Story[] = [
     language: 'en',
     fullBattery: { 'battery.charge': '100' },
     firstToAct: 'upsmon',
+    reason: 'its UPS was on battery',
     begin: ({ nut }) => nut.set(lowBattery),
   },
   {
@@ -86,6 +90,7 @@ const stories: Story[] = [
     language: 'en',
     fullBattery: withRuntime,
     firstToAct: 'upsmon',
+    reason: 'NUT had ordered it',
     async begin({ nut, upsmon }, cut) {
       // An FSD in the worker's first reading is no order. A stored warning shows that it has read the UPS before.
       await nut.set({ 'ups.status': 'OL RB' })
@@ -97,8 +102,8 @@ const stories: Story[] = [
 ]
 
 const answers = {
-  en: { status: 'status', reason: 'its UPS was on battery', button: 'Start the cluster' },
-  es: { status: 'estado', reason: 'su UPS funcionaba con', button: 'Encender el clúster' },
+  en: { status: 'status', button: 'Start the cluster' },
+  es: { status: 'estado', button: 'Encender el clúster' },
 }
 
 test.concurrent.for(stories)(
@@ -117,10 +122,10 @@ test.concurrent.for(stories)(
     expect(upsmon.hasHalted()).toBe(false)
     expect((await nut.ask('GET VAR ups ups.status')).includes('FSD')).toBe(story.firstToAct === 'upsmon')
 
-    const { status, reason, button } = answers[story.language]
+    const { status, button } = answers[story.language]
     await bot.say('ana', status, 'questions')
     const { message } = await bot.card(({ error }) => error !== undefined, 'the answer to status', 'questions')
-    expect(message.error).toMatchObject({ code: 'proxmox-unreachable', says: expect.stringContaining(reason) })
+    expect(message.error).toMatchObject({ code: 'proxmox-unreachable', says: expect.stringContaining(story.reason) })
     expect(message.actions?.map(({ label }) => label)).toEqual([button])
 
     if (story.firstToAct === 'quorum') await nut.set(lowBattery)
