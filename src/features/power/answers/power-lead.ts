@@ -8,17 +8,14 @@
  */
 import { withField } from '../../../core/cards/marks.ts'
 import type { Lead } from '../../../core/command.ts'
-import { fill, type Locale } from '../../../core/language.ts'
+import { fill } from '../../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../../core/message.ts'
 import { formatDuration, moment } from '../../../core/time.ts'
 import { describeBattery, describeUpsFault, describeUpsSource, describeUpsWarning } from '../nut/texts.ts'
 import { leadTexts } from './texts.ts'
 import { isAbortable, type OnBattery, readUpsSituation, type UpsSituation } from './ups-situation.ts'
 
-interface About {
-  cluster: string
-  locale: Locale
-}
+type About = Parameters<Lead>[1]
 
 /** For a verdict on the whole cluster. A green title is that verdict, and no longer true, so it is dropped. */
 export const leadWithUps: Lead = async (card, about) => {
@@ -41,17 +38,22 @@ export const leadWithPowerCut: Lead = async (card, about) => {
 }
 
 /** For an answer that tells of the battery itself. */
-export const leadWithCountdown: Lead = async (card, { services, cluster, locale }) => {
-  const { outage } = await services.power.readUpsState(cluster)
-  return card.state === 'ok' ? card : withCountdown(card, outage, locale)
+export const leadWithCountdown: Lead = async (card, about) => {
+  const { outage } = await about.services.power.readUpsState(about.cluster)
+  return card.state === 'ok' ? card : withCountdown(card, outage, about)
 }
 
-function withPowerCut(card: Message, situation: OnBattery, { cluster, locale }: About): Message {
+/** The rule runs in real time, while the cards of a lab show the simulated clock. */
+const toCardTime = (ms: number, { services }: About): number => ms + services.health.now() - Date.now()
+
+function withPowerCut(card: Message, situation: OnBattery, about: About): Message {
+  const { cluster, locale } = about
   const { status, outage, lastAnswerAtMs } = situation
   const say = leadTexts[locale.language]
 
   const sentences: string[] = []
-  if (lastAnswerAtMs !== undefined) sentences.push(fill(say.lastAnswer, { time: moment(lastAnswerAtMs, locale) }))
+  if (lastAnswerAtMs !== undefined)
+    sentences.push(fill(say.lastAnswer, { time: moment(toCardTime(lastAnswerAtMs, about), locale) }))
   if (status.isForcedShutdown) sentences.push(describeUpsSource(status, locale.language))
   sentences.push(describeBattery(status, locale.language))
   sentences.push(...(status.warnings ?? []).map((warning) => describeUpsWarning(warning, locale.language)))
@@ -62,7 +64,7 @@ function withPowerCut(card: Message, situation: OnBattery, { cluster, locale }: 
 
   const runtime = formatDuration(status.runtimeSeconds ?? 0)
   const title = fill(say.titles[chooseTitle(situation)], { cluster, runtime })
-  const led = withCountdown(withOpening({ ...card, title }, sentences.join(' ')), outage, locale)
+  const led = withCountdown(withOpening({ ...card, title }, sentences.join(' ')), outage, about)
 
   // Programs tell an error by its state.
   if (!card.error) led.state = 'failed'
@@ -75,13 +77,17 @@ function chooseTitle({ status, lastAnswerAtMs }: OnBattery): keyof (typeof leadT
   return status.runtimeSeconds === undefined ? 'battery' : 'runtime'
 }
 
-function withCountdown(card: Message, outage: OnBattery['outage'], locale: Locale): Message {
+function withCountdown(card: Message, outage: OnBattery['outage'], about: About): Message {
   if (!outage || !isAbortable(outage)) return card
 
+  const { locale } = about
   const say = leadTexts[locale.language]
   const endsAtMs = outage.countdown?.state === 'running' ? outage.countdown.endsAtMs : 0
   const leftSeconds = Math.floor((endsAtMs - Date.now()) / 1000)
-  const values = { time: moment(endsAtMs, locale, 'second'), left: formatDuration(Math.max(0, leftSeconds)) }
+  const values = {
+    time: moment(toCardTime(endsAtMs, about), locale, 'second'),
+    left: formatDuration(Math.max(0, leftSeconds)),
+  }
   const deadline = leftSeconds > 0 ? fill(say.deadline, values) : say.due
 
   const abort: Action = { ...commandButton('cluster abort', say.abort), style: 'danger' }
