@@ -51,7 +51,11 @@ export const abortShortcut: Shortcut = {
   matches: createMatcher(abortPhrases),
   async findLine({ cluster, services }) {
     const { outage } = await services.power.readUpsState(cluster)
-    return outage && isAbortable(outage) ? 'cluster abort' : undefined
+    if (!outage) return undefined
+
+    // Whoever types it a moment too late, or after a colleague, needs to hear that.
+    const hasJustEnded = outage.stage === 'shutting-down' || outage.stage === 'aborted'
+    return isAbortable(outage) || hasJustEnded ? 'cluster abort' : undefined
   },
 }
 

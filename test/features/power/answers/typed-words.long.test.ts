@@ -46,10 +46,11 @@ test('typed words acknowledge and abort a countdown, and the recap tells of it',
   expect((await ask('operator', 'ack')).incidentState).toBe('acknowledged')
   expect((await ask('operator', '¡no apagues!')).state).toBe('ok')
   expect((await ask('viewer', 'down')).text).toContain('The shutdown was aborted')
-  expect((await ask('operator', 'abort')).title).toBe(usualAnswer.title)
+  expect((await ask('operator', 'abort')).title).toMatch(/already/)
 
   ups.change({ mains: 'on' })
   await chat.card(({ incidentState }) => incidentState === 'resolved', 'the end of the incident')
+  expect((await ask('operator', 'abort')).title).toBe(usualAnswer.title)
   const { text } = await ask('viewer', 'recap')
   expect(text).toMatch(/Power failed for main\. It ended .+, and lasted \d/)
   expect(text).toContain('operator aborted the automatic shutdown')
