@@ -142,6 +142,7 @@ const outsideOfChat: Record<string, string[]> = {
     'unproven',
   ],
   "Quorum's own tokens and configuration": [
+    'src/cluster/access/token-faults.ts',
     'unauthorized',
     'forbidden',
     'token-refused',

@@ -77,7 +77,7 @@ describe('a line for a Spanish reader', () => {
   test('only technical terms and words that both languages share stay English', () => {
     const shared = `vm ct ha ceph cluster realm osd nic plan info quorum cdrom
       balloon base bus cidr cpu datastore dns failback fqdn fsname gateway guest guests host id ip iso local monhost mtu namespace
-      pool portal root thinpool url vg vlan vmid vmids wakeonlan
+      pool portal root thinpool tokens url vg vlan vmid vmids wakeonlan
       a b c d ad ldap ldaps ldap+starttls markdown json zfs failover bond broadcast active-backup balance-rr balance-xor balance-tlb
       balance-alb nfs cifs iscsi lvm lvmthin zfspool dir rbd cephfs pbs vztmpl snippets rootdir linux scsi virtio sata ide raw`
     const englishWords = [
