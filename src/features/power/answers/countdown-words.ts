@@ -53,9 +53,25 @@ export const abortShortcut: Shortcut = {
     const { outage } = await services.power.readUpsState(cluster)
     if (!outage) return undefined
 
-    // Whoever types it a moment too late, or after a colleague, needs to hear that.
+    // Whoever types it too early, too late or after a colleague needs to hear that.
     const hasJustEnded = outage.stage === 'shutting-down' || outage.stage === 'aborted'
-    return isAbortable(outage) || hasJustEnded ? 'cluster abort' : undefined
+    const hasNotBegun = outage.stage === 'watching' && !outage.countdown
+    return isAbortable(outage) || hasNotBegun || hasJustEnded ? 'cluster abort' : undefined
+  },
+}
+
+const beginsWithAbort = /^\W*(?:no\W+)?abort\w*\b(?!.*\b(?:job|trabajo|j-))/
+const opposesShutdown = /^\W*(?:cancel\w*|stop|don.?t|do not|parar?|deten\w*|no)\b.*\b(?:shut|count ?down|apag|cuenta)/
+
+/** A line that says more, such as "abort, the generator is on", gets the card of `ups` with the deadline and Abort. */
+export const offerAbortShortcut: Shortcut = {
+  matches(text) {
+    const line = plain(text).replace(courtesies, '')
+    return !abortShortcut.matches(text) && (beginsWithAbort.test(line) || opposesShutdown.test(line))
+  },
+  async findLine({ cluster, services }) {
+    const { outage } = await services.power.readUpsState(cluster)
+    return outage && isAbortable(outage) ? 'ups' : undefined
   },
 }
 
