@@ -107,6 +107,7 @@ export async function startWorkerProcess(options: {
       explain: explainer(config),
       explainLine,
       now: clock.now,
+      steadyNow: clock.now,
     },
     proxmox: (cluster) => writers.get(cluster),
     board: (cluster) => boards.get(cluster)!,
