@@ -2,7 +2,7 @@
  * Keeps the waits that are stored in Redis short when the clock is set back, as NTP or a reboot can do.
  *
  * Redis and BullMQ store the end of a wait as a time of day. After a step of one hour, a lease of 10 s or a retry in 2 s would
- * last that hour. No wait can have more left than its whole length, so one that has begins anew. This needs no knowledge of the
+ * last that hour. No wait can have more left than its whole length, so such a wait is restarted. This needs no knowledge of the
  * step, and so also works after a restart.
  */
 import { Job, type Worker } from 'bullmq'

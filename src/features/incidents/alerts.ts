@@ -25,7 +25,7 @@ const hasValidAcknowledgement = ({ ack }: Incident, now: number): boolean =>
 export function mustAlert(incident: Incident, event: ClusterEvent, problem: Problem | undefined, now: number): boolean {
   if (isHarmless(event)) return false
 
-  // Whoever acknowledged a power cut did not know of a deadline yet.
+  // The person who acknowledged a power cut did not know of a deadline yet.
   if (isUrgentPowerEvent(event)) return true
   if (isPowerCut(incident)) return event.kind === 'ups.still-on-battery' && incident.state === 'open'
 

@@ -54,6 +54,18 @@ export function readPowerCutCard({ powerCut }: Incident, reader: Reader): PowerC
   return { ...card, text: inReadersZone(card.text), fields }
 }
 
+/** The UPS rule goes on after a person has resolved the incident, so its words and buttons stay. */
+export function addPowerCut(card: Message, incident: Incident, reader: Reader): Message {
+  const own = readPowerCutCard(incident, reader)
+  if (!own) return card
+
+  // Abort comes first, so that it does not move under the second click of a double click on Acknowledge.
+  const { fields = [], actions = [] } = card
+  const whole = { ...card, ...own, fields: [...own.fields, ...fields], actions: [...own.actions, ...actions] }
+  const countdownEndsAt = incident.powerCut?.countdownEndsAt
+  return countdownEndsAt === undefined ? whole : { ...whole, countdownEndsAt }
+}
+
 const oncallTexts: Bilingual<{ name: string; nobody: string }> = {
   en: { name: 'On call', nobody: 'Nobody has been notified.' },
   es: { name: 'De guardia', nobody: 'No se ha avisado a nadie.' },

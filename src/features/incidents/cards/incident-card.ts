@@ -10,7 +10,7 @@ import { describeFaultOutcome, faultIncidentTitle, isFaultIncident, listFaultEvi
 import { describeUnseenBeginning, formatDowntime, formatSpan } from '../faults/time-ranges.ts'
 import { type Affected, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
 import { cephOutageOf, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
-import { buildOncallField, isPowerCut, readPowerCutCard } from '../power-cut.ts'
+import { addPowerCut, buildOncallField, isPowerCut } from '../power-cut.ts'
 import { describeFailedBackups, failedBackupsOf } from './failed-backups.ts'
 import { aboutGuests, joinSentences, listNames, nameOf } from './guest-sentences.ts'
 import {
@@ -48,18 +48,6 @@ export function incidentCard(incident: Incident, reader: Reader): Message {
   const failback = outlook ? undefined : offerFailback(incident, reader.words)
   if (failback) card.actions = [failback]
   return addPowerCut(card, incident, reader)
-}
-
-/** The UPS rule goes on after a person has resolved the incident, so its words and buttons stay. */
-function addPowerCut(card: Message, incident: Incident, reader: Reader): Message {
-  const own = readPowerCutCard(incident, reader)
-  if (!own) return card
-
-  // Abort comes first, so that it does not move under the second click of a double click on Acknowledge.
-  const { fields = [], actions = [] } = card
-  const whole = { ...card, ...own, fields: [...own.fields, ...fields], actions: [...own.actions, ...actions] }
-  const countdownEndsAt = incident.powerCut?.countdownEndsAt
-  return countdownEndsAt === undefined ? whole : { ...whole, countdownEndsAt }
 }
 
 function describeHiddenGuests({ hiddenGuests }: Incident, { words, language }: Reader): string {

@@ -53,7 +53,7 @@ export const abortShortcut: Shortcut = {
     const { outage } = await services.power.readUpsState(cluster)
     if (!outage) return undefined
 
-    // Whoever types it too early, too late or after a colleague needs to hear that.
+    // A person who types it too early, too late or after a colleague needs to hear that.
     const hasJustEnded = outage.stage === 'shutting-down' || outage.stage === 'aborted'
     const hasNotBegun = outage.stage === 'watching' && !outage.countdown
     return isAbortable(outage) || hasNotBegun || hasJustEnded ? 'cluster abort' : undefined

@@ -1,4 +1,4 @@
-/** The messages about a UPS beside the card of the incident. Their keys follow from that state, so posting them again posts nothing. */
+/** The messages about a UPS, other than the incident's card. Their keys follow from its state, so posting them again posts nothing. */
 import type { Card } from '../../../core/cards/outbox.ts'
 import { fill } from '../../../core/language.ts'
 import type { Message, State, Target } from '../../../core/message.ts'
