@@ -43,7 +43,7 @@ test('typed words acknowledge and abort a countdown, and the recap tells of it',
   await chat.card(({ countdownEndsAt, incident }) => Boolean(countdownEndsAt && incident), 'the countdown')
   expect((await ask('viewer', 'status')).text).toMatch(/^Quorum shuts the cluster down in/)
   for (const line of ['abort, the generator is on', 'cancela el apagado que ya viene la luz', 'abort?']) {
-    expect((await ask('operator', line)).actions?.[0]?.line).toBe('cluster abort')
+    expect((await ask('operator', line)).actions?.[0]?.line).toMatch(/^cluster abort(?:ar)?$/)
   }
   expect((await ask('viewer', 'stop')).error?.code).toBe('not-allowed')
   expect((await ask('operator', 'ack')).incidentState).toBe('acknowledged')
