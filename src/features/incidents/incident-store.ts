@@ -184,10 +184,8 @@ export class IncidentStore {
 
   /** Incidents that changed a while ago and whose cards do not show it, because a process crashed. */
   async notShown(): Promise<Incident[]> {
-    const [overdue, beforeClockStep] = await Promise.all([
-      this.#redis.zrangebyscore(this.#key('due'), '-inf', this.#now() - showAfterMs),
-      this.#redis.zrangebyscore(this.#key('due'), this.#now() + clockSlackMs, '+inf'),
-    ])
+    const overdue = await this.#redis.zrangebyscore(this.#key('due'), '-inf', this.#now() - showAfterMs)
+    const beforeClockStep = await this.#redis.zrangebyscore(this.#key('due'), this.#now() + clockSlackMs, '+inf')
     const ids = [...overdue, ...beforeClockStep]
     const incidents = await this.getAll(ids)
     const unreadable = ids.filter((id) => !incidents.some((incident) => incident.id === id))
