@@ -45,7 +45,11 @@ export default defineWorker({
   ],
   needsRoot: ({ hasRoot }) => hasRoot,
   needsPerson: ({ hasRoot }) => !hasRoot,
-  locks: () => ['ceph', 'cluster'],
+  // No other job may reboot a node while it gets its packages and OSDs.
+  locks({ confirmedDisks }) {
+    const disks = confirmedDisks === 'any-empty' ? [] : confirmedDisks
+    return ['ceph', 'cluster', ...new Set(disks.map(({ node }) => `node:${node}`))]
+  },
   unstoppable: true,
   text: {
     en: {
