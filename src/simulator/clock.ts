@@ -19,6 +19,8 @@ export interface Timer {
 export interface Clock {
   /** Simulated seconds since the epoch, with fractions. */
   now(): number
+  /** The first value of `now`. */
+  readonly startedAt: number
   readonly speed: number
   /** From 0 (paused) to 1000; 1 is real time. Throws `RangeError` for other values. */
   setSpeed(speed: number): void
@@ -156,6 +158,7 @@ export function createClock(o: { wall?: WallClock; speed?: number } = {}): Clock
 
   return {
     now,
+    startedAt: anchorTime,
     get speed() {
       return speed
     },

@@ -1,5 +1,6 @@
 /** The figures that pvestatd collects: load, memory, uptime. They are invented, but the same for the same node and time. */
 
+import type { Clock } from './clock.ts'
 import { countTraffic, findLoad, NodeLoad, type Resident } from './load.ts'
 import { bootDiskSize } from './model/drives.ts'
 import { reportedDiskBytes } from './model/file-systems.ts'
@@ -95,7 +96,7 @@ function reportedFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfig): 
   const node = nodeByName(sim, guest.node)
   const process = node?.processes.get(guest.vmid)
   const visible = node !== undefined && seesOnline(viewer, node) && (node.power !== 'stopping' || node === viewer)
-  if (visible && guest.reported && !hasUpdatedSince(guest.reported.at, sim.clock.now())) return guest.reported.figures
+  if (visible && guest.reported && !hasUpdatedSince(guest.reported.at, sim.clock)) return guest.reported.figures
 
   const last = config.lastSeen.get(guest.vmid)
   // A guest that HA has moved shows its last data until it is started on the new node.
@@ -116,9 +117,9 @@ export function awaitStorageFigures(sim: SimCluster, nodes: readonly SimNode[], 
   }
 }
 
-export function hasStorageFigures(node: SimNode, storage: string, now: number): boolean {
+export function hasStorageFigures(node: SimNode, storage: string, clock: Clock): boolean {
   const enabledAt = node.storagesEnabledAt?.get(storage)
-  return enabledAt === undefined || hasUpdatedSince(enabledAt, now)
+  return enabledAt === undefined || hasUpdatedSince(enabledAt, clock)
 }
 
 /** A node that was off for long has no statistics when it is back. After a short time its old ones are still there. */
@@ -211,27 +212,34 @@ export function rememberTasks(node: SimNode, config: ClusterConfig = node.config
 }
 
 /** Whether pvestatd has run since the guest was created. */
-export const hasFigures = ({ createdAt }: GuestConfig, now: number) =>
-  createdAt === undefined || hasUpdatedSince(createdAt, now)
+export const hasFigures = ({ createdAt }: GuestConfig, clock: Clock) =>
+  createdAt === undefined || hasUpdatedSince(createdAt, clock)
 
-const hasUpdatedSince = (time: number, now: number): boolean => Math.floor(now / INTERVAL) > Math.floor(time / INTERVAL)
+/** pvestatd counts its intervals from its own start, so the time of day does not decide what a simulated story shows. */
+const nextUpdateAfter = (time: number, { startedAt }: Clock): number =>
+  startedAt + (Math.floor((time - startedAt) / INTERVAL) + 1) * INTERVAL
+
+const hasUpdatedSince = (time: number, clock: Clock): boolean => clock.now() >= nextUpdateAfter(time, clock)
+
+export const secondsUntilUpdate = (clock: Clock): number => nextUpdateAfter(clock.now(), clock) - clock.now()
 
 export const currentName = ({ keys, type, vmid }: GuestConfig): string =>
   String(keys.name ?? keys.hostname ?? (type === 'qemu' ? `VM ${vmid}` : `CT${vmid}`))
 
 /** The name that the guest had at pvestatd's last update. */
-export const reportedName = (guest: GuestConfig, now: number): string =>
-  guest.renamed && !hasUpdatedSince(guest.renamed.at, now) ? guest.renamed.oldName : currentName(guest)
+export const reportedName = (guest: GuestConfig, clock: Clock): string =>
+  guest.renamed && !hasUpdatedSince(guest.renamed.at, clock) ? guest.renamed.oldName : currentName(guest)
 
 /** pmxcfs drops statistics of this age, and the names of guests are part of them. */
 const STATISTICS_EXPIRE_SECONDS = 300
 
 /** Whether `viewer` has statistics of `node`, its guests and its storages. */
-export function hasStatistics(viewer: SimNode, node: SimNode, now: number): boolean {
+export function hasStatistics(viewer: SimNode, node: SimNode, clock: Clock): boolean {
   if (!node.reporting) return false
-  if (node.unreportedSince !== undefined && !hasUpdatedSince(node.unreportedSince, now)) return false
+  if (node.unreportedSince !== undefined && !hasUpdatedSince(node.unreportedSince, clock)) return false
   if (seesOnline(viewer, node)) return true
   const disconnected = node.member ? viewer : node
+  const now = clock.now()
   return now - (disconnected.lastReportAt ?? now) < STATISTICS_EXPIRE_SECONDS
 }
 

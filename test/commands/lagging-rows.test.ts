@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { cutPower, powerOn } from '../../src/simulator/power.ts'
+import { secondsUntilUpdate } from '../../src/simulator/stats.ts'
 import { callNode } from '../features/incidents/direct-client.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
@@ -16,7 +17,7 @@ afterAll(() => harness.close())
 /** Moves the clock to the moment after an update of pvestatd, so that the next one is almost 10 s away. */
 async function passUpdate(): Promise<void> {
   const { clock } = harness.sim.cluster
-  await clock.advance(10.1 - (clock.now() % 10))
+  await clock.advance(secondsUntilUpdate(clock) + 0.1)
 }
 
 /** The status in Proxmox's own answer, which the client has not completed. */

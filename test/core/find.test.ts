@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { findGuest, readResources } from '../../src/core/guests/find.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { startSim } from '../../src/simulator/sim.ts'
+import { secondsUntilUpdate } from '../../src/simulator/stats.ts'
 
 test('all new guests are found by name before the cluster lists their names, with one request for each of their nodes', async () => {
   const sim = await startSim({ port: 0, seed: 1, speed: 0 })
@@ -9,7 +10,7 @@ test('all new guests are found by name before the cluster lists their names, wit
   const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
   onTestFinished(() => proxmox.close().then(() => sim.close()))
   // The cluster's list is updated every 10 s.
-  await cluster.clock.advance(11 - (cluster.clock.now() % 10))
+  await cluster.clock.advance(secondsUntilUpdate(cluster.clock) + 1)
   const vmids = Array.from({ length: 10 }, (_, i) => 500 + i)
   for (const vmid of vmids) await proxmox.createGuest(`pve${1 + (vmid % 2)}`, 'qemu', { vmid, name: `new${vmid}` })
   await cluster.clock.advance(2)

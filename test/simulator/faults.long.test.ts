@@ -77,6 +77,8 @@ test('a resumed VM freezes again until there is space', async () => {
   await cause('full-storage')
 
   expect((await resume()).exitstatus).toBe('OK')
+  // The VM runs until QEMU tries the write again, and pvestatd may see it in that second.
+  await lab.pass(1)
   expect(await reportedStatus()).toBe('io-error')
 
   await lab.control('/nodes/pve1/storages/local-lvm', { action: 'free' })

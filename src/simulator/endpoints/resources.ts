@@ -39,7 +39,7 @@ const nodeResource = (ctx: Context, node: SimNode) => ({
 function showNode(ctx: Context, node: SimNode, extraFields: Record<string, Json> = {}) {
   const base = { id: `node/${node.name}`, node: node.name, type: 'node', ...extraFields }
   const isOnline = seesOnline(ctx.node, node)
-  if (!hasStatistics(ctx.node, node, ctx.now)) return { ...base, status: isOnline ? 'unknown' : 'offline' }
+  if (!hasStatistics(ctx.node, node, ctx.sim.clock)) return { ...base, status: isOnline ? 'unknown' : 'offline' }
 
   const summary = { ...base, level: '', status: isOnline ? 'online' : 'offline' }
   if (!ctx.can(`/nodes/${node.name}`, 'Sys.Audit')) return summary
@@ -68,7 +68,8 @@ export function guestEntry(ctx: Context, guest: GuestConfig) {
   const hastate = haState(ctx, guest)
 
   const host = nodeByName(ctx.sim, node)
-  const isReported = host !== undefined && hasStatistics(ctx.node, host, ctx.now) && hasFigures(guest, ctx.now)
+  const isReported =
+    host !== undefined && hasStatistics(ctx.node, host, ctx.sim.clock) && hasFigures(guest, ctx.sim.clock)
   if (!isReported) return { ...base, hastate, status: 'unknown' }
 
   const figures = findStall(host, ctx.now)?.guests.get(vmid) ?? guestFigures(ctx.sim, ctx.node, guest)
@@ -76,7 +77,7 @@ export function guestEntry(ctx: Context, guest: GuestConfig) {
   return Object.assign(base, figures, {
     hastate,
     template: bit(template),
-    name: reportedName(guest, ctx.now),
+    name: reportedName(guest, ctx.sim.clock),
   })
 }
 
@@ -97,7 +98,7 @@ const listStorages = (ctx: Context, members: SimNode[]) =>
 /** Also used for the members of a pool. */
 export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
   const { storage, type, content } = entry
-  const isReported = hasStatistics(ctx.node, node, ctx.now) && hasStorageFigures(node, storage, ctx.now)
+  const isReported = hasStatistics(ctx.node, node, ctx.sim.clock) && hasStorageFigures(node, storage, ctx.sim.clock)
   const backing = isReported ? findBacking(ctx.sim, node, entry) : undefined
 
   return {

@@ -70,12 +70,12 @@ export function editGuest<T>(place: NodeContext, vmid: number, change: (guest: G
   const guest = findGuest(place, vmid, findGuestOnNode(place, vmid)?.type)
   checkWritable(place, vmid)
 
-  const now = place.sim.clock.now()
+  const { clock } = place.sim
   const nameBefore = currentName(guest)
-  const oldName = reportedName(guest, now)
+  const oldName = reportedName(guest, clock)
 
   const result = change(guest)
-  if (currentName(guest) !== nameBefore) guest.renamed = { oldName, at: now }
+  if (currentName(guest) !== nameBefore) guest.renamed = { oldName, at: clock.now() }
   return result
 }
 
