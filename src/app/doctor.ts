@@ -34,9 +34,11 @@ import type { Runtime } from './runtime.ts'
 import { type TokenTest, testTokensEveryMs } from './worker/tokens.ts'
 
 export const connectTimeoutMs = 3000
-const readTimeoutMs = 8000
+/** A node that hangs delays the check of its endpoint and then that of its clock, and both must fit into the 20 s of a command. */
+const endpointTimeoutMs = 8000
 
 type Cluster = Config['clusters'][number]
+type Reach = Pick<ProxmoxOptions, 'endpoints' | 'nodes' | 'readTimeoutMs'>
 type Client = Proxmox & { close(): Promise<void> }
 
 /** This machine, and the names that it can resolve. */
@@ -99,15 +101,17 @@ export function watchCluster(
   const codeOf = (error: unknown) => explain(error, name)?.code
 
   const clients: Client[] = []
-  const open = (token: 'read' | 'act', reach: Pick<ProxmoxOptions, 'endpoints' | 'nodes'>): Client | undefined => {
+  const open = (token: 'read' | 'act', reach: Reach): Client | undefined => {
     if (!cluster.tokens[token]) return undefined
-    const client = createProxmox({ ...clientOptions(cluster, token), ...reach, connectTimeoutMs, readTimeoutMs })
+    const client = createProxmox({ ...clientOptions(cluster, token), ...reach, connectTimeoutMs })
     clients.push(client)
     return client
   }
 
   const ownClients = { read: open('read', { endpoints, nodes }), act: open('act', { endpoints, nodes }) }
-  const clientsByEndpoint = new Map(endpoints.map((endpoint) => [endpoint, open('read', { endpoints: [endpoint] })]))
+  const clientsByEndpoint = new Map(
+    endpoints.map((endpoint) => [endpoint, open('read', { endpoints: [endpoint], readTimeoutMs: endpointTimeoutMs })]),
+  )
 
   return {
     name,

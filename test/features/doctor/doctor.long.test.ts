@@ -120,6 +120,13 @@ describe('tokens and certificates', () => {
     expect(commandsThat(await examine(), 'fail')).toEqual([])
   })
 
+  test('an expired token is not taken for an unreachable cluster when the first node is slow', async () => {
+    access().users.get('quorum@pve')!.tokens.get('bot')!.expire = 1
+    const slowEndpoint = await forwardTo(sim.endpoints[0]!, '127.0.0.1', { connectDelayMs: 1100 })
+    const checks = await examine({ endpoints: [slowEndpoint, ...sim.endpoints.slice(1)] })
+    expect(findCheck(checks, 'Token `act`').found).toContain('quorum@pve!bot is not valid')
+  })
+
   test('an expired reading token is named too, and endpoints are told as reached', async () => {
     access().users.get('quorum@pve')!.tokens.get('read')!.expire = 1
     const checks = await examine()
