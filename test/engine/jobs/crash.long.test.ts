@@ -75,19 +75,18 @@ test(`kill -9 of the worker at ${worlds * kills} random moments of a create and 
   }
   // Nothing dies any more: what still waits for its turn at the template need not take its time.
   installation.sim.cluster.clock.setSpeed(100)
-  const stories = bots.map(async (bot, world) => {
-    const cards = await Promise.all(names[world]!.map((name) => ended(bot, name)))
-    const machines = await Promise.all(names[world]!.map(async (name) => (await guests(name)).length))
-    return names[world]!.map((name, i) => {
-      const { state, error } = cards[i]!.message
-      return { name, state, error, machines: machines[i] }
-    })
-  })
-  const ends = (await Promise.all(stories)).flat()
+  // One at a time, because polling all bots at once takes the processor from the simulator, which shares their process.
+  const ends = []
+  for (const [world, bot] of bots.entries()) {
+    for (const name of names[world]!) {
+      const { state, error } = (await ended(bot, name)).message
+      ends.push({ name, state, error, machines: (await guests(name)).length })
+    }
+  }
   expect(ends).toHaveLength(worlds * kills * 2)
   expect(ends.filter(({ state, machines }) => state !== 'ok' || machines !== 1)).toEqual([])
   await Promise.all([worker.stop(), ...bots.map((bot) => bot.close())])
-}, 240_000)
+})
 
 test('Redis killed -9 and started again in the middle of a job: one machine, job and message ok', async () => {
   const bot = await installation.bot('redis-gone')
