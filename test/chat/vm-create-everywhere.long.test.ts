@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Chat, TestInstallation } from '../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
-import { chatOf, inProcessBot, inProcessWorker, read, workspace } from './slack/installation.ts'
+import { chatOf, inProcessBot, inProcessWorker, openModal, read, workspace } from './slack/installation.ts'
 
 /** One installation with all three chats; what is told here is told the same way in each. */
 let installation: TestInstallation
@@ -50,8 +50,7 @@ test('Slack: slash, modal and a mention in a thread, through 429, 5xx, a lost an
   slack.fail('chat.update', 503)
   const root = await slack.mention({ user: 'eva', channel: 'ops', text: 'help' })
   await slack.slash('/pve', 'vm create name:slashed disk:8G', luis)
-  await slack.slash('/pve', 'vm create disk:8G', luis)
-  await slack.until(() => slack.view('luis'))
+  await openModal(slack, 'vm create disk:8G', luis)
   expect((await slack.submit({ user: 'luis', values: { name: 'modal' } })).errors).toEqual({})
   slack.dropAfterProcessing('chat.postMessage')
   await slack.mention({ ...luis, text: 'vm create name:threaded disk:8G', threadTs: root.ts })

@@ -8,7 +8,7 @@ import { elementsOf } from '../../stand-ins/slack/index.ts'
 import type { EphemeralMessage, SlackMessage } from '../../stand-ins/slack/transcript.ts'
 import { until } from '../../until.ts'
 import { catalogue } from '../discord/fixture.ts'
-import { read, workspace } from '../slack/installation.ts'
+import { openModal, read, workspace } from '../slack/installation.ts'
 
 /** A message as it stands now. */
 export interface Shown {
@@ -89,8 +89,7 @@ export async function openSlack(): Promise<Chat> {
     type: (user, text, channel) =>
       channel ? slack.slash('/pve', text, { user, channel }) : slack.directMessage({ user, text }),
     async fillIn(user, command, values) {
-      await slack.slash('/pve', command, { user, channel: directChannels.get(user)! })
-      await until(() => slack.view(user), 'the form')
+      await openModal(slack, command, { user, channel: directChannels.get(user)! })
       await slack.submit({ user, values })
     },
     violations: slack.violations,

@@ -1,9 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
-import type { SlackMessage } from '../../stand-ins/slack/transcript.ts'
-import { until } from '../../until.ts'
-import { cardWith, chatOf, inProcessWorker, read, workspace } from './installation.ts'
+import { cardWith, chatOf, inProcessWorker, openModal, read, workspace } from './installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
@@ -49,25 +47,6 @@ const anaInSpanish = () => ({ people: [{ name: 'ana', ids: [`slack:${slack.users
 const fieldsOf = (user: string): string[] =>
   slack.view(user)!.blocks.flatMap(({ type, block_id }) => (type === 'input' ? block_id! : []))
 
-/** Slack opens a modal only within 3 s of what a person did. */
-const triggerLivesMs = 3000
-
-/** Types a line that needs a form. If the bot is too late for the modal, this presses the button of the card, as a person would. */
-async function openModal(user: string, line: string) {
-  const hasFormButton = (message: SlackMessage) =>
-    elementsOf(message).some(({ actionId }) => actionId.startsWith('form.submit'))
-
-  await slack.slash('/pve', line, { user, ...ops })
-  return until(async () => {
-    const view = await slack.until(() => slack.view(user), triggerLivesMs + 1000).catch(() => undefined)
-    if (view) return view
-
-    const card = await slack.until(() => slack.messages('ops').findLast(hasFormButton))
-    await slack.click({ user, target: card, actionId: 'form.submit' })
-    return undefined
-  }, 'the modal')
-}
-
 async function showAllFields(user: string) {
   const view = await slack.until(() => slack.view(user))
   await slack.click({ user, target: view, actionId: 'more-options' })
@@ -105,7 +84,7 @@ describe('a command that lacks something', () => {
 
   test('begins with five fields; the others follow a click, and nothing typed is lost', async () => {
     await open(anaInSpanish(), { withWorker: false })
-    const view = await openModal('ana', 'vm create')
+    const view = await openModal(slack, 'vm create', { user: 'ana', ...ops })
     const first = fieldsOf('ana')
     expect(first).toHaveLength(5)
     const hiddenCount = Number(/Más opciones \((\d+)\)/.exec(read(view))?.[1])
@@ -122,7 +101,7 @@ describe('a command that lacks something', () => {
 
   test('shows an advanced field when another value makes it necessary', async () => {
     await open({ roles: [{ role: 'admin', who: [`slack:${slack.users.luis}`] }] }, { withWorker: false })
-    await openModal('luis', 'storage add')
+    await openModal(slack, 'storage add', { user: 'luis', ...ops })
     expect(fieldsOf('luis')).not.toContain('pool')
 
     await slack.submit({ user: 'luis', values: { id: 'fast', type: 'zfspool' } })
@@ -133,7 +112,7 @@ describe('a command that lacks something', () => {
 
   test('closing the modal drops the command, in the language of the one who typed it', async () => {
     await open(anaInSpanish(), { withWorker: false })
-    await openModal('ana', 'vm create')
+    await openModal(slack, 'vm create', { user: 'ana', ...ops })
     await cardWith(slack, 'ops', 'vm crear')
     await slack.closeView('ana')
     await cardWith(slack, 'ops', 'Cancelad')

@@ -4,7 +4,15 @@ import { startWorker } from '../../../src/app/worker.ts'
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
 import type { TestInstallation } from '../../fixtures/test-installation.ts'
-import { type SlackStandIn, type SlackStandInOptions, startSlack, textsIn } from '../../stand-ins/slack/index.ts'
+import {
+  elementsOf,
+  type SlackStandIn,
+  type SlackStandInOptions,
+  startSlack,
+  textsIn,
+} from '../../stand-ins/slack/index.ts'
+import type { SlackMessage } from '../../stand-ins/slack/transcript.ts'
+import { until } from '../../until.ts'
 
 /** A workspace with the people and channels of these tests. */
 export const workspace = (more: Partial<SlackStandInOptions> = {}): Promise<SlackStandIn> =>
@@ -74,3 +82,26 @@ export const read = (shown: { blocks: unknown } | undefined): string => textsIn(
 /** The newest message of a channel whose text fits. */
 export const cardWith = (slack: SlackStandIn, channel: string, text: string) =>
   slack.until(() => slack.messages(channel).findLast((message) => read(message).includes(text)))
+
+/** Slack opens a modal only within 3 s of what a person did. */
+const triggerLivesMs = 3000
+
+/** Types a line that needs a form. If the bot is too late for the modal, this presses the button of the card, as a person would. */
+export async function openModal(
+  slack: SlackStandIn,
+  line: string,
+  { user, channel }: { user: string; channel: string },
+) {
+  const hasFormButton = (message: SlackMessage) =>
+    elementsOf(message).some(({ actionId }) => actionId.startsWith('form.submit'))
+
+  await slack.slash('/pve', line, { user, channel })
+  return until(async () => {
+    const view = await slack.until(() => slack.view(user), triggerLivesMs + 1000).catch(() => undefined)
+    if (view) return view
+
+    const card = await slack.until(() => slack.messages(channel).findLast(hasFormButton))
+    await slack.click({ user, target: card, actionId: 'form.submit' })
+    return undefined
+  }, 'the modal')
+}

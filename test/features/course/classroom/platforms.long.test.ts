@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Secret } from '../../../../src/core/secret.ts'
 import { type RunningSim, startSim } from '../../../../src/simulator/sim.ts'
-import { cardWith, read, workspace } from '../../../chat/slack/installation.ts'
+import { cardWith, openModal, read, workspace } from '../../../chat/slack/installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../../../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../../../stand-ins/slack/index.ts'
 import { until } from '../../../until.ts'
@@ -50,8 +50,7 @@ test('Slack: a lesson in direct messages, in Spanish, with a dialog and an incid
   await slack.click({ user: 'ana', target: await card('Tarea cumplida'), actionId: 'run.learn.answer.b' })
   await card('Aprobaste la lección 1')
 
-  await slack.slash('/pve', 'vm create disk:8G', { user: 'ana', channel })
-  await slack.until(() => slack.view('ana'))
+  await openModal(slack, 'vm create disk:8G', { user: 'ana', channel })
   await card('vm crear')
   await slack.submit({ user: 'ana', values: { name: 'tienda' } })
   await card('(tienda) creada')
