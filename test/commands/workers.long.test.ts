@@ -46,17 +46,10 @@ const guestNamed = async (name: string) => {
 
 /** Types a line as the operator, decides what it asks for, and waits for the end of its job. */
 async function done(line: string): Promise<Message> {
-  // An earlier card may still be edited.
-  const earlier = new Set((await chat.messages()).map(({ id }) => id))
-  const newest = async () =>
-    (await chat.messages()).findLast(
-      ({ id, author, threadId }) => author === 'quorum' && threadId === undefined && !earlier.has(id),
-    )
+  const answerId = await chat.ask('operator', line)
   const decided = new Set<string>()
-  await chat.say('operator', line)
   return until(async () => {
-    const card = await newest()
-    if (!card) return undefined
+    const card = (await chat.messages()).find(({ id }) => id === answerId)!
     const { state, actions } = card.message
     for (const { id } of actions ?? []) {
       if (state !== 'waiting' || decided.has(id) || (id !== 'confirm' && id !== 'approve')) continue

@@ -212,15 +212,10 @@ export class ProofInstallation {
 
   /** Types a line and takes every decision that its card asks for. Resolves with the card once it has a job, a form or an end. */
   async order(line: string): Promise<Listed> {
-    const earlier = await this.messages()
-    const from = Math.max(0, ...earlier.map(({ seq }) => seq))
-    // A job that is still running keeps editing its card and writing in its thread.
-    const isAnswer = ({ author, id, threadId }: Listed) =>
-      author === 'quorum' && !earlier.some((one) => one.id === id || one.id === threadId)
-    await this.bot.say('admin', this.#fillAddresses(line), channel)
+    const answerId = await this.bot.ask('admin', this.#fillAddresses(line), channel)
     const look = async () => {
-      const card = (await this.bot.messages(channel, from)).findLast(isAnswer)
-      if (!card || (await this.#decide(card))) return undefined
+      const card = await this.card(answerId)
+      if (await this.#decide(card)) return undefined
       const { job, form } = card.message
       return job !== undefined || form || isFinal(card.message) ? card : undefined
     }

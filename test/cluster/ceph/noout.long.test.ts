@@ -108,12 +108,7 @@ test('a node that does not return keeps noout, and its frozen guest can leave HA
   const reboot = await proof.order('node reboot pve3')
   await proof.startWorker()
   await until(async () => node.offBy === 'cut', 'the failed boot')
-  // `order` would take the newest card, which may be that of the reboot.
-  const earlierIds = (await proof.messages()).map(({ id }) => id)
-  await proof.bot.say('admin', 'ha remove 300', 'general')
-  const findCard = async () =>
-    (await proof.messages()).find(({ id, author }) => author === 'quorum' && !earlierIds.includes(id))
-  const removal = await proof.endOf((await until(findCard, 'the card of the removal')).id)
+  const removal = await proof.endOf((await proof.order('ha remove 300')).id)
   expect(removal.message.error).toBeUndefined()
   expect(node.config.ha.resources.has('vm:300')).toBe(false)
   expect((await proof.card(reboot.id)).message.state).toBe('running')

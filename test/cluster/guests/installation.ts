@@ -44,7 +44,7 @@ export class Channel {
     this.#chat.card(fits, String(fits), this.name, 40_000)
 
   /** Types a line and resolves with the end of its card. */
-  type = (line: string): Promise<EndedCard> => this.#follow(() => this.#chat.say(this.#user, line, this.name))
+  type = async (line: string): Promise<EndedCard> => this.#follow(await this.#chat.ask(this.#user, line, this.name))
 
   /** The same for a line that must succeed. */
   async done(line: string): Promise<EndedCard> {
@@ -54,17 +54,14 @@ export class Channel {
   }
 
   /** Presses the button with this label and resolves with the end of the card that answers it. */
-  press(card: Pick<EndedCard, 'id' | 'actions'>, label: string, user = this.#user): Promise<EndedCard> {
+  async press(card: Pick<EndedCard, 'id' | 'actions'>, label: string, user = this.#user): Promise<EndedCard> {
     const button = card.actions?.find((action) => action.label === label)
     if (!button) throw new Error(`no button ${label}: ${JSON.stringify(card)}`)
-    return this.#follow(() => this.#chat.click(user, card.id, button.id))
+    const click = () => this.#chat.click(user, card.id, button.id)
+    return this.#follow(await this.#chat.waitForAnswer(click, label, this.name))
   }
 
-  async #follow(send: () => Promise<unknown>): Promise<EndedCard> {
-    const earlier = new Set((await this.cards()).map(({ id }) => id))
-    await send()
-    const isAnswer = ({ id, message }: Listed) => !earlier.has(id) && !id.startsWith('e-') && !message.event
-    const { id } = await until(async () => (await this.cards()).find(isAnswer), 'an answer')
+  async #follow(id: string): Promise<EndedCard> {
     const decisions = new Map<string, string>()
     const findEnd = async () => {
       const { message } = (await this.cards()).find((card) => card.id === id)!

@@ -1,6 +1,7 @@
 /** The records and jobs that format 3 added. upgrade.long.test.ts has those that every release wrote. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
+import { isAnswer } from '../../fixtures/test-installation.ts'
 import { classSettings, dueInMinutes, maintenanceLines, scheduledLines } from './releases/history.ts'
 import { upgradeFrom } from './releases/installation.ts'
 import { askAsStudent, isUnderWay } from './releases/student.ts'
@@ -13,7 +14,7 @@ const jobWithinMs = 120_000
 async function carryOut({ chat }: Upgraded, channel: string) {
   for (let seenSeq = 0; ; ) {
     const { id, seq, message } = await chat.card(
-      (shown, card) => card.seq > seenSeq && !card.threadId && !isUnderWay(shown),
+      (shown, card) => card.seq > seenSeq && isAnswer(card) && !isUnderWay(shown),
       'a question or the end',
       channel,
       jobWithinMs,

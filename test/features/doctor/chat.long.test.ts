@@ -57,12 +57,10 @@ async function openWorker() {
 
 /** Types a line, decides what it asks for, and waits for the end of it. */
 async function done(line: string, user = 'operator', language = 'en'): Promise<Message> {
-  const from = Math.max(0, ...(await chat.messages()).map(({ seq }) => seq))
+  const answerId = await chat.ask(user, line, 'general', language)
   const decided = new Set<string>()
-  await chat.say(user, line, 'general', language)
   return until(async () => {
-    const card = (await chat.messages('general', from)).filter(({ author }) => author === 'quorum').at(-1)
-    if (!card) return undefined
+    const card = (await chat.messages()).find(({ id }) => id === answerId)!
     const { state, actions, table } = card.message
     for (const { id } of actions ?? []) {
       if (state !== 'waiting' || decided.has(id) || (id !== 'confirm' && id !== 'approve')) continue

@@ -179,9 +179,8 @@ export class DrillWorld {
     user = 'operator',
     language?: string,
   ): Promise<Message> {
-    const before = (await this.chat.messages('ops')).at(-1)?.seq ?? 0
-    await this.chat.say(user, line, 'ops', language)
-    return (await this.chat.card((message, { seq }) => seq > before && fits(message), line, 'ops')).message
+    const answerId = await this.chat.ask(user, line, 'ops', language)
+    return (await this.chat.card((message, { id }) => id === answerId && fits(message), line, 'ops')).message
   }
 
   /** Waits for the end of the job on a card. */

@@ -10,7 +10,7 @@ import { connectOnce } from '../../../../src/engine/store/redis.ts'
 import { Seal } from '../../../../src/engine/store/seal.ts'
 import { writeSnapshot } from '../../../../src/engine/store/snapshot.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
-import { Chat, TestInstallation } from '../../../fixtures/test-installation.ts'
+import { Chat, isAnswer, TestInstallation } from '../../../fixtures/test-installation.ts'
 import { type ClusterHistory, currentSettings, prefix, replay, rootSettings, upsSettings } from './history.ts'
 
 const usualDowntimeMs = 60_000
@@ -83,16 +83,18 @@ export async function upgradeFrom(
     seal,
     /** The answer to a command, as JSON. */
     async ask(line: string): Promise<string> {
-      const channel = `question${questionCount++}`
-      await chat.say('admin', line, channel)
-      return JSON.stringify((await chat.card(({ state }) => state !== 'running', line, channel)).message)
+      return JSON.stringify(await chat.answerTo('admin', line, `question${questionCount++}`))
     },
-    /** The newest card of a channel, once its job has ended. */
+    /** The newest answer in a channel, once its job has ended. */
     async endOf(channel: string) {
       const ends = ['ok', 'warning', 'failed', 'refused']
-      return (
-        await chat.card(({ state }, { threadId }) => !threadId && ends.includes(state), 'the end', channel, 50_000)
-      ).message
+      const end = await chat.card(
+        ({ state }, card) => isAnswer(card) && ends.includes(state),
+        'the end',
+        channel,
+        50_000,
+      )
+      return end.message
     },
     async close(): Promise<void> {
       await Promise.all([bot.close(), worker.close()])

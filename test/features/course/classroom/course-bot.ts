@@ -6,6 +6,7 @@ import type { ListedMessage } from '../../../../src/core/message.ts'
 import { Secret } from '../../../../src/core/secret.ts'
 import { Seal } from '../../../../src/engine/store/seal.ts'
 import type { RunningSim } from '../../../../src/simulator/sim.ts'
+import { isAnswer } from '../../../fixtures/test-installation.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
 import { until } from '../../../until.ts'
 
@@ -90,7 +91,7 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
         await send('actions', { messageId: id, actionId, plan, values })
         const isChanged = (one: ListedMessage) =>
           one.id === id && one.revision > before.get(id)! && !actionId.startsWith('run.')
-        return card((one) => isSettled(one) && (isChanged(one) || (!before.has(one.id) && /^[cr]-\w+$/.test(one.id))))
+        return card((one) => isSettled(one) && (isChanged(one) || (!before.has(one.id) && isAnswer(one))))
       },
       sim: () => bot.registry!.seatOf(`web:${user}`)!.use((lab) => lab.sim),
     }

@@ -1,7 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import type { Message } from '../../../../src/core/message.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
-import { TestInstallation, until } from '../../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../../fixtures/test-installation.ts'
 
 test('typed words acknowledge and abort a countdown, and the recap tells of it', async () => {
   const installation = await TestInstallation.start({ speed: 1 })
@@ -25,36 +24,25 @@ test('typed words acknowledge and abort a countdown, and the recap tells of it',
   const settings = { clusters: [cluster], channels: [{ post: ['web:general'] }] }
   const chat = await installation.both(await installation.environment('words', settings))
 
-  async function ask(who: string, line: string): Promise<Message> {
-    const listAnswers = async () => (await chat.messages()).filter(({ id }) => id.startsWith('c-'))
-    const earlierIds = (await listAnswers()).map(({ id }) => id)
-    await chat.say(who, line)
-
-    const findAnswer = async () =>
-      (await listAnswers()).find(({ id, message }) => !earlierIds.includes(id) && message.state !== 'running')
-    const { message } = await until(findAnswer, `the answer to ${line}`)
-    return message
-  }
-
-  const usualAnswer = await ask('operator', 'abort')
+  const usualAnswer = await chat.answerTo('operator', 'abort')
   expect(usualAnswer.actions?.[0]?.line).toBe('job cancel')
 
   ups.change({ mains: 'off', runtimeSeconds: 550 })
   await chat.card(({ countdownEndsAt, incident }) => Boolean(countdownEndsAt && incident), 'the countdown')
-  expect((await ask('viewer', 'status')).text).toMatch(/^Quorum shuts the cluster down in/)
+  expect((await chat.answerTo('viewer', 'status')).text).toMatch(/^Quorum shuts the cluster down in/)
   for (const line of ['abort, the generator is on', 'cancela el apagado que ya viene la luz', 'abort?']) {
-    expect((await ask('operator', line)).actions?.[0]?.line).toMatch(/^cluster abort(?:ar)?$/)
+    expect((await chat.answerTo('operator', line)).actions?.[0]?.line).toMatch(/^cluster abort(?:ar)?$/)
   }
-  expect((await ask('viewer', 'stop')).error?.code).toBe('not-allowed')
-  expect((await ask('operator', 'ack')).incidentState).toBe('acknowledged')
-  expect((await ask('operator', '¡no apagues!')).state).toBe('ok')
-  expect((await ask('viewer', 'down')).text).toContain('The shutdown was aborted')
-  expect((await ask('operator', 'abort')).title).toMatch(/already/)
+  expect((await chat.answerTo('viewer', 'stop')).error?.code).toBe('not-allowed')
+  expect((await chat.answerTo('operator', 'ack')).incidentState).toBe('acknowledged')
+  expect((await chat.answerTo('operator', '¡no apagues!')).state).toBe('ok')
+  expect((await chat.answerTo('viewer', 'down')).text).toContain('The shutdown was aborted')
+  expect((await chat.answerTo('operator', 'abort')).title).toMatch(/already/)
 
   ups.change({ mains: 'on' })
   await chat.card(({ incidentState }) => incidentState === 'resolved', 'the end of the incident')
-  expect((await ask('operator', 'abort')).title).toBe(usualAnswer.title)
-  const { text } = await ask('viewer', 'recap')
+  expect((await chat.answerTo('operator', 'abort')).title).toBe(usualAnswer.title)
+  const { text } = await chat.answerTo('viewer', 'recap')
   expect(text).toMatch(/Power failed for main\. It ended .+, and lasted \d/)
   expect(text).toContain('operator aborted the automatic shutdown')
 })

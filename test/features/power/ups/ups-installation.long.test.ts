@@ -42,10 +42,7 @@ const offersAbort = ({ actions = [], job }: Message) => job === undefined && act
 
 /** The answer to a line, as text. */
 async function ask(chat: Chat, line: string): Promise<string> {
-  const channel = line.replaceAll(' ', '-')
-  await chat.say('admin', line, channel)
-  const { message } = await chat.card(({ state }) => state !== 'running', `the answer to ${line}`, channel)
-  return JSON.stringify(message)
+  return JSON.stringify(await chat.answerTo('admin', line, line.replaceAll(' ', '-')))
 }
 
 describe('a power failure', () => {
