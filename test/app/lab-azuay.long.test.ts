@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { expect, onTestFinished, test } from 'vitest'
-import { Chat, until } from '../fixtures/test-installation.ts'
+import { until } from '../fixtures/test-installation.ts'
+import { Chat } from '../fixtures/web-chat.ts'
 
 test('after the first line that the scenario azuay suggests, its blueprint can be applied', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-lab-'))

@@ -7,7 +7,8 @@ import { createInterface } from 'node:readline'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { hasBrowser, startBrowser } from '../chat/web/browser.ts'
-import { Chat, until } from '../fixtures/test-installation.ts'
+import { until } from '../fixtures/test-installation.ts'
+import { Chat } from '../fixtures/web-chat.ts'
 
 let folder: string
 let lab: ChildProcess

@@ -25,7 +25,8 @@ import { hasBrowser, startBrowser } from '../chat/web/browser.ts'
 import { ask, form } from '../fixtures/http.ts'
 import { oneWorker } from '../fixtures/one-worker.ts'
 import { barriers } from '../fixtures/readable.ts'
-import { type Listed, program, TestInstallation, until } from '../fixtures/test-installation.ts'
+import { program, TestInstallation, until } from '../fixtures/test-installation.ts'
+import type { Listed } from '../fixtures/web-chat.ts'
 
 const publicUrl = 'https://bot.example.org'
 const host = { host: 'bot.example.org' }

@@ -1,5 +1,5 @@
 import { EventSource } from 'undici'
-import type { Listed } from '../fixtures/test-installation.ts'
+import type { Listed } from '../fixtures/web-chat.ts'
 
 export interface Arrival {
   /** Milliseconds of `performance.now()`. */

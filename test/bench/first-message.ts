@@ -1,4 +1,4 @@
-import { Chat } from '../fixtures/test-installation.ts'
+import { Chat } from '../fixtures/web-chat.ts'
 import { ChatStream } from './chat-stream.ts'
 import { type Figure, named, percentiles } from './figures.ts'
 import { type BenchInstallation, cli, lineWith } from './installation.ts'

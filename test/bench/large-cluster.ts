@@ -7,7 +7,8 @@ import type { SimCluster } from '../../src/simulator/model.ts'
 import { type ScenarioSetup, setupOf } from '../../src/simulator/scenarios.ts'
 import { GIB } from '../../src/simulator/sizes.ts'
 import { addBackup, configOf, day, makeHealthy } from '../features/health/healthy-cluster.ts'
-import { Chat, type TestInstallation } from '../fixtures/test-installation.ts'
+import type { TestInstallation } from '../fixtures/test-installation.ts'
+import { Chat } from '../fixtures/web-chat.ts'
 import { type BenchInstallation, cli, ended, lineWith } from './installation.ts'
 
 const nodeCount = 64

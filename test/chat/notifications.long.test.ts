@@ -1,7 +1,8 @@
 /** Who is notified and who is named, through the real bot and worker and both platforms. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { forbidden } from '../../src/simulator/fault.ts'
-import { Chat, TestInstallation } from '../fixtures/test-installation.ts'
+import { TestInstallation } from '../fixtures/test-installation.ts'
+import { Chat } from '../fixtures/web-chat.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'
 import { cardWith, inProcessBot, inProcessWorker, read, workspace } from './slack/installation.ts'

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Chat, TestInstallation } from '../fixtures/test-installation.ts'
+import { TestInstallation } from '../fixtures/test-installation.ts'
+import { Chat } from '../fixtures/web-chat.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
 import { chatOf, inProcessBot, inProcessWorker, openModal, read, workspace } from './slack/installation.ts'

@@ -6,7 +6,8 @@ import type { Message } from '../../src/core/message.ts'
 import { connect } from '../../src/engine/store/redis.ts'
 import { IncidentStore } from '../../src/features/incidents/incident-store.ts'
 import { makeResolvedIncident } from '../features/incidents/failback-incident.ts'
-import { type Chat, TestInstallation, until } from '../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../fixtures/test-installation.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
 
 /** The whole installation, with its worker in this process: what people type is done on the simulated cluster. */
 let installation: TestInstallation

@@ -1,5 +1,6 @@
 import { en } from '../../src/text/en.ts'
-import { type Chat, until } from '../fixtures/test-installation.ts'
+import { until } from '../fixtures/test-installation.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
 
 /** Settings with a channel in which a loss of data is reported. */
 export const withAlerts = { channels: [{ cluster: 'main', post: ['web:alerts'] }] }

@@ -1,4 +1,4 @@
-import type { Listed } from '../fixtures/test-installation.ts'
+import type { Listed } from '../fixtures/web-chat.ts'
 import { clusterState, withoutRandom } from './cluster-state.ts'
 import type { ProofInstallation } from './proof-installation.ts'
 

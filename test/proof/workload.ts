@@ -1,4 +1,5 @@
-import { type Chat, type TestInstallation, until } from '../fixtures/test-installation.ts'
+import { type TestInstallation, until } from '../fixtures/test-installation.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
 
 /** Jobs for real processes: each creates a VM, and has a channel of the VM's name. */
 export class Workload {

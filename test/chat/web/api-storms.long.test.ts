@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { listenTo } from '../../fixtures/event-stream.ts'
-import { type Chat, TestInstallation } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 
 let installation: TestInstallation
 let bot: Chat

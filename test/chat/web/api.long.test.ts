@@ -4,7 +4,8 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { ChannelLog } from '../../../src/engine/messaging/channel-log.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { listenTo } from '../../fixtures/event-stream.ts'
-import { type Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 
 let installation: TestInstallation
 let bot: Chat

@@ -6,7 +6,8 @@ import { createProxmox } from '../../../src/proxmox/client.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { barriers } from '../../fixtures/readable.ts'
-import { type Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
 
 const roles = [

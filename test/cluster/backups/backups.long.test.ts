@@ -7,7 +7,8 @@ import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { addOddBackups } from '../../../src/simulator/odd/backups.ts'
 import type { InterceptedCall } from '../../../src/simulator/router.ts'
 import { addVm, waitForTask } from '../../commands/fixtures/example-cluster.ts'
-import { type Chat, realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, fieldOf, guestsOf, tasksOf } from '../guests/installation.ts'
 
 let installation: TestInstallation

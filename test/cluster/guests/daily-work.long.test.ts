@@ -5,7 +5,8 @@ import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { InterceptedCall } from '../../../src/simulator/router.ts'
 import { addVm, type VmOptions } from '../../commands/fixtures/example-cluster.ts'
-import { type Chat, realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 
 let installation: TestInstallation

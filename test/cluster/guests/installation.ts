@@ -1,6 +1,7 @@
 import { expect } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { type Chat, type Listed, type TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { type TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat, Listed } from '../../fixtures/web-chat.ts'
 
 export const sshKey = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKl3tUSFZv+/Z7ePgf31Tgdk6NpyVZg4ndS8HItV6/T+'
 

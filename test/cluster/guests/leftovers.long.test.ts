@@ -2,7 +2,8 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { fail } from '../../../src/simulator/fault.ts'
 import type { InterceptedCall } from '../../../src/simulator/router.ts'
-import { type Chat, TestInstallation } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, fieldOf, guestsOf } from './installation.ts'
 
 let installation: TestInstallation

@@ -1,6 +1,7 @@
 /** Jobs on the guests of the scenario `odd`, from the chat to the cluster and with the read token for plans. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Chat, TestInstallation } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, guestsOf } from './installation.ts'
 
 let installation: TestInstallation

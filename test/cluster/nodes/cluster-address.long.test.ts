@@ -5,13 +5,8 @@ import type { Message } from '../../../src/core/message.ts'
 import { formCluster } from '../../../src/simulator/hosts.ts'
 import type { SimNode } from '../../../src/simulator/model.ts'
 import { findFreePort } from '../../fixtures/free-port.ts'
-import {
-  type Chat,
-  ownAddresses,
-  TestInstallation,
-  until,
-  type WorkerProcess,
-} from '../../fixtures/test-installation.ts'
+import { ownAddresses, TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 import { makeHostCertificate, RecordingHost } from './recording-host.ts'
 
 const stored = { cluster: 'stored-for-the-cluster', host: 'stored-for-a-host' }

@@ -7,7 +7,8 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { isQuorate, type SimNode } from '../../../src/simulator/model.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
-import { type Chat, program, TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import { program, TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 
 let installation: TestInstallation
 let chat: Chat & { close(): Promise<void> }

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Chat, realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 
 /** Worlds side by side, and how often the process with the workers of all is killed. */
 const worlds = 10

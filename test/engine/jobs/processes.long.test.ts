@@ -2,7 +2,8 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
-import { type Chat, realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 
 /**
  * A cluster, a Redis and a bot for one story: two installations on one cluster would take each other's numbers. The stories run one

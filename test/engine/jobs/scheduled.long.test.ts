@@ -6,7 +6,8 @@ import * as restore from '../../../src/app/cli/restore.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { startBoth } from '../../fixtures/bot-and-worker.ts'
-import { Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { Chat } from '../../fixtures/web-chat.ts'
 
 type Env = Record<string, string>
 

@@ -10,7 +10,8 @@ import { isInUse } from '../../../src/engine/store/presence.ts'
 import { connectOnce, type Redis } from '../../../src/engine/store/redis.ts'
 import { readSnapshot, writeSnapshot } from '../../../src/engine/store/snapshot.ts'
 import { startBoth } from '../../fixtures/bot-and-worker.ts'
-import { Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { Chat } from '../../fixtures/web-chat.ts'
 
 type Env = Record<string, string>
 let installation: TestInstallation

@@ -1,7 +1,7 @@
 /** The records and jobs that format 3 added. upgrade.long.test.ts has those that every release wrote. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { isAnswer } from '../../fixtures/test-installation.ts'
+import { isAnswer } from '../../fixtures/web-chat.ts'
 import { classSettings, dueInMinutes, maintenanceLines, scheduledLines } from './releases/history.ts'
 import { upgradeFrom } from './releases/installation.ts'
 import { askAsStudent, isUnderWay } from './releases/student.ts'

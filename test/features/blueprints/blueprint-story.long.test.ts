@@ -4,7 +4,8 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { labBlueprints } from '../../../src/features/blueprints/blueprint-files.ts'
 import { onRequests } from '../../bench/requests.ts'
-import { type Chat, TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 
 let installation: TestInstallation
 let chat: Chat & { close(): Promise<void> }

@@ -7,7 +7,8 @@ import { privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { Shell } from '../../fixtures/pveum.ts'
-import { type Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 
 /** The whole installation on a cluster where docs/reference/least-privilege.md has been followed, and nothing more was given. */
 let installation: TestInstallation

@@ -4,7 +4,8 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower, powerOn } from '../../../src/simulator/power.ts'
-import { type Listed, realTakeover, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import { realTakeover, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import type { Listed } from '../../fixtures/web-chat.ts'
 import { DrillWorld, hasAction } from './world.ts'
 
 let world: DrillWorld

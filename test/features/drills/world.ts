@@ -3,7 +3,8 @@ import type { AddressInfo } from 'node:net'
 import { hostname } from 'node:os'
 import { expect } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { type Chat, type Listed, type ownAddresses, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { type ownAddresses, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat, Listed } from '../../fixtures/web-chat.ts'
 import { Caller } from '../../simulator/calls.ts'
 
 /**

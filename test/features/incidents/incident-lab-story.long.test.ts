@@ -3,7 +3,8 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { cutNetwork, healNetwork } from '../../../src/simulator/power.ts'
-import { type Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 import { Caller } from '../../simulator/calls.ts'
 
 /** Two installations watch the same simulated cluster. Bot and worker of the second are killed four times. */

@@ -4,7 +4,8 @@ import type { Message } from '../../../src/core/message.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { cutNetwork } from '../../../src/simulator/power.ts'
 import { NtfyServer } from '../../fixtures/ntfy-server.ts'
-import { type Listed, TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import type { Listed } from '../../fixtures/web-chat.ts'
 import { PushoverStandIn } from '../../stand-ins/pushover/stand-in.ts'
 
 const topics = { ana: 'topic-of-ana', carlos: 'topic-of-carlos', rosa: 'topic-of-rosa' }

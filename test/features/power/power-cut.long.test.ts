@@ -6,7 +6,8 @@ import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { readGuideFile } from '../../fixtures/nut-guide.ts'
 import { RealNut } from '../../fixtures/real-nut.ts'
 import { RealUpsmon } from '../../fixtures/real-upsmon.ts'
-import { type Chat, realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 import { PowerCut } from './power-cut.ts'
 
 type Version = NonNullable<SimOptions['pve']>

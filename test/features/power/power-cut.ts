@@ -10,7 +10,8 @@ import { ShutdownStore } from '../../../src/features/power/shutdown-store.ts'
 import { UpsStore } from '../../../src/features/power/ups/ups-store.ts'
 import type { GuestChange } from '../../../src/simulator/model/guests.ts'
 import { type RunningUps, startUps } from '../../../src/simulator/ups/nut-server.ts'
-import { type Chat, type TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { type TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 import { type SiteState, TwelveGuests } from './twelve-guests.ts'
 
 /** The battery lasts for most of a day, so that it does not run out on a slow machine or under a fast clock. */

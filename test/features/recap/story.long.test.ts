@@ -2,7 +2,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { nodeByName } from '../../../src/simulator/model.ts'
 import { cutPower, powerOn } from '../../../src/simulator/power.ts'
-import { type Chat, type Listed, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat, Listed } from '../../fixtures/web-chat.ts'
 import { Player } from '../../simulator/replay.ts'
 
 let installation: TestInstallation

@@ -10,7 +10,8 @@ import { connectOnce } from '../../../../src/engine/store/redis.ts'
 import { Seal } from '../../../../src/engine/store/seal.ts'
 import { writeSnapshot } from '../../../../src/engine/store/snapshot.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
-import { Chat, isAnswer, TestInstallation } from '../../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../../fixtures/test-installation.ts'
+import { Chat, isAnswer } from '../../../fixtures/web-chat.ts'
 import { type ClusterHistory, currentSettings, prefix, replay, rootSettings, upsSettings } from './history.ts'
 
 const usualDowntimeMs = 60_000

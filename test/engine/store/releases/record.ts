@@ -14,7 +14,8 @@ import { writeBackupFile } from '../../../../src/engine/store/backup-file.ts'
 import { connectOnce } from '../../../../src/engine/store/redis.ts'
 import { crashGuest } from '../../../../src/simulator/faults/guest-faults.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
-import { Chat, TestInstallation, until } from '../../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../../fixtures/test-installation.ts'
+import { Chat } from '../../../fixtures/web-chat.ts'
 import {
   type Change,
   classSettings,

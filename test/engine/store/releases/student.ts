@@ -1,7 +1,8 @@
 /** The chat of the student Ana, before and after an upgrade. */
 import type { Message } from '../../../../src/core/message.ts'
 import type { Seal } from '../../../../src/engine/store/seal.ts'
-import { type Chat, type Listed, until } from '../../../fixtures/test-installation.ts'
+import { until } from '../../../fixtures/test-installation.ts'
+import type { Chat, Listed } from '../../../fixtures/web-chat.ts'
 
 export const isUnderWay = ({ state }: Message): boolean => state === 'queued' || state === 'running'
 

@@ -6,8 +6,8 @@ import type { ListedMessage } from '../../../../src/core/message.ts'
 import { Secret } from '../../../../src/core/secret.ts'
 import { Seal } from '../../../../src/engine/store/seal.ts'
 import type { RunningSim } from '../../../../src/simulator/sim.ts'
-import { isAnswer } from '../../../fixtures/test-installation.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
+import { isAnswer } from '../../../fixtures/web-chat.ts'
 import { until } from '../../../until.ts'
 
 export const anyPort = { host: '127.0.0.1', port: 0 }

@@ -2,7 +2,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Message } from '../../../../src/core/message.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { RealNut } from '../../../fixtures/real-nut.ts'
-import { type Chat, realTakeover, TestInstallation } from '../../../fixtures/test-installation.ts'
+import { realTakeover, TestInstallation } from '../../../fixtures/test-installation.ts'
+import type { Chat } from '../../../fixtures/web-chat.ts'
 
 let installation: TestInstallation
 const closers: (() => Promise<unknown>)[] = []
