@@ -110,7 +110,7 @@ describe('power', () => {
     expect(body.nodes.find(({ name }) => name === 'pve1')).toMatchObject({ power: 'off', online: false })
     await until(() => !node('pve1').member)
     const errorCode = () => call('pve1', 'GET', '/version').catch(({ code }) => code)
-    await expect.poll(errorCode, { timeout: 60_000 }).toBe('ECONNRESET')
+    await expect.poll(errorCode).toBe('ECONNRESET')
     const nodes = await get('pve2', '/nodes')
     expect(nodes.find((one) => one.node === 'pve1')).toMatchObject({ status: 'offline' })
     expect(await call('pve2', 'GET', '/nodes/pve1/status')).toMatchObject({ status: 595, reason: 'No route to host' })
@@ -121,7 +121,7 @@ describe('power', () => {
     onTestFinished(() => clock.setSpeed(speed))
     await lab('/nodes/pve1', { power: 'on' })
     while (!node('pve1').member) await clock.advance(1)
-    await expect.poll(errorCode, { timeout: 60_000 }).toMatchObject({ status: 200 })
+    await expect.poll(errorCode).toMatchObject({ status: 200 })
     const status = dataOf(await call('pve1', 'GET', '/nodes/pve1/status')) as unknown as { uptime: number }
     expect(status.uptime).toBeLessThan(200)
   })

@@ -186,8 +186,7 @@ describe('the command', () => {
 
   test('with --watch, is built again when a source changes, also after a mistake', async () => {
     const { child, closed } = await running({}, setUp(['lab', '--watch']))
-    const built = (code: string) =>
-      expect.poll(() => readIfThere('dist/src/watched.js'), { timeout: 60_000 }).toContain(code)
+    const built = (code: string) => expect.poll(() => readIfThere('dist/src/watched.js')).toContain(code)
     write('src/watched.ts', 'export const watched = 1\n')
     await built('watched = 1')
     write('src/watched.ts', 'export const watched = = 2\n')

@@ -90,7 +90,7 @@ test('a power cut leads the tab, also while no worker runs', async () => {
 
   ups.change({ mains: 'off' })
   const readVerdict = async () => read({ blocks: (await openHome('luis')).blocks[0] })
-  await expect.poll(readVerdict, { timeout: 60_000, interval: 1000 }).toContain('main runs on battery')
+  await expect.poll(readVerdict, { interval: 1000 }).toContain('main runs on battery')
   ups.change({ mains: 'on' })
 })
 

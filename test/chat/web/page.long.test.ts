@@ -683,7 +683,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     const listTitles = () => banner.getByRole('link').allTextContents()
     const readSeconds = async () => Number.parseInt(await banner.getByRole('timer').innerText(), 10)
     await expect.poll(listTitles).toEqual([powerCut.title, samples.spanish.title])
-    await expect.poll(readSeconds, { timeout: 30_000 }).toBeLessThan(await readSeconds())
+    await expect.poll(readSeconds).toBeLessThan(await readSeconds())
     expect(await scrollsSideways(page)).toEqual([])
     expect(await barriers(page)).toEqual([])
 

@@ -169,7 +169,7 @@ describe.each(['8.4', '9.2'] as const)('top on Proxmox VE %s', (pve) => {
     expect(linesOf(during)[0]).toBe('task list node:pve1')
     expect(after.title).toContain('nothing stands out now, but it did at')
     expect(after.text).toMatch(/In the worst minute .* waiting for the disk.\nAt the same time: Backup db \(101\) from/)
-    await expect.poll(async () => (await ask('top web')).image?.url, { timeout: 30_000 }).toMatch(/^data:image\/png/)
+    await expect.poll(async () => (await ask('top web')).image?.url).toMatch(/^data:image\/png/)
   })
 
   test('without an earlier reading the ranking of disks is unknown, and a guest has the rate of its history', async () => {
