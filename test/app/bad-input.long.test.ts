@@ -100,7 +100,7 @@ test('an acting token without the right: the job fails with Proxmox’s line and
   expect(card.message.fields?.find(({ name }) => name.startsWith('Left on'))?.value).toBe('nothing')
   expect(card.message.actions?.map(({ id, line }) => line ?? id)).toEqual(['doctor', 'retry', 'log'])
   await Promise.all([worker.stop(), bot.close()])
-}, 60_000)
+})
 
 test('a configuration with three faults: all three at once with their lines, and no stack', async () => {
   const file = join(installation.folder, 'faulty.yaml')

@@ -10,7 +10,6 @@ const guides = [
 
 test.concurrent.for(guides)(
   'the lines of $page lead from three hosts to a passed drill',
-  { timeout: 600_000 },
   async ({ page, report }, { expect, onTestFinished }) => {
     const tours = readTours(page)
     expect([...tours.keys()]).toEqual([labOptions])

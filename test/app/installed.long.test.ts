@@ -21,7 +21,6 @@ afterAll(() => rmSync(prefix, { recursive: true, force: true }))
 
 test.each(['slack', 'discord'] as const)(
   'installed from its package, Quorum creates a VM from %s and reports a node failure',
-  { timeout: 300_000 },
   async (platform) => {
     const { chat, sim } = await followGuide(platform, join(prefix, 'bin'))
 

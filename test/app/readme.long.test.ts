@@ -13,7 +13,6 @@ test('the README types into a lab of each kind, and no remark stands behind a li
 
 test.concurrent.for([...tours])(
   'every line works as printed, in its order: npm run lab %s',
-  { timeout: 600_000 },
   async ([options, lines], { expect, onTestFinished }) => {
     const chat = await startLab(options, onTestFinished)
     for (const line of lines) {

@@ -3,9 +3,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { configOf } from '../features/health/healthy-cluster.ts'
 import { TestInstallation } from '../fixtures/test-installation.ts'
 
-test('two workers that start after three hours tell once of the gap and of an expired token', {
-  timeout: 240_000,
-}, async () => {
+test('two workers that start after three hours tell once of the gap and of an expired token', async () => {
   const installation = await TestInstallation.start({ speed: 1 })
   onTestFinished(() => installation.close())
   configOf(installation.sim.cluster).access.users.get('quorum@pve')!.tokens.get('bot')!.expire = 1

@@ -18,22 +18,18 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const quorum = (...words: string[]) => promisify(execFile)(process.execPath, [cli, ...words], { cwd: folder, env: {} })
 
-test.each(['slack', 'discord'] as const)(
-  'docs/guide/%s.md leads to an answer in the chat',
-  { timeout: 120_000 },
-  async (platform) => {
-    const { chat, run } = await followGuide(platform, folder)
-    const report = await run('quorum doctor --all')
-    for (const check of ['Alert channel', 'On call', 'Key and stored data +the key fits', `${platform}: \\w+ +all`]) {
-      expect(report).toMatch(new RegExp(`✓ pass +${check}`, 'i'))
-    }
-    await expect(run(`QUORUM_KEY=${'ab'.repeat(32)} quorum doctor`)).rejects.toMatchObject({
-      code: 1,
-      stdout: expect.stringMatching(/^✗ Key and stored data: .*another key/),
-    })
-    expect(chat.violations).toEqual([])
-  },
-)
+test.each(['slack', 'discord'] as const)('docs/guide/%s.md leads to an answer in the chat', async (platform) => {
+  const { chat, run } = await followGuide(platform, folder)
+  const report = await run('quorum doctor --all')
+  for (const check of ['Alert channel', 'On call', 'Key and stored data +the key fits', `${platform}: \\w+ +all`]) {
+    expect(report).toMatch(new RegExp(`✓ pass +${check}`, 'i'))
+  }
+  await expect(run(`QUORUM_KEY=${'ab'.repeat(32)} quorum doctor`)).rejects.toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/^✗ Key and stored data: .*another key/),
+  })
+  expect(chat.violations).toEqual([])
+})
 
 test.each(['slack', 'discord'])('the Spanish guide for %s has the same commands', (platform) => {
   const spanish = blocksOf(`es/${platform}.md`).map((block) => block.replace(' --language es', ''))

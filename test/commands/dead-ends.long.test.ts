@@ -45,20 +45,18 @@ async function expectNoDeadEnd(lines: string[]) {
   }
 }
 
-const timeout = 300_000
+test('no example leads to a dead end on an odd cluster', () => expectNoDeadEnd(examples))
 
-test('no example leads to a dead end on an odd cluster', { timeout }, () => expectNoDeadEnd(examples))
-
-test('nor does any command about an odd guest', { timeout }, () => expectNoDeadEnd(oddGuests.flatMap(examplesAbout)))
+test('nor does any command about an odd guest', () => expectNoDeadEnd(oddGuests.flatMap(examplesAbout)))
 
 const onThirdNode = () => oddGuests.filter(({ node }) => node === 'pve3').flatMap(examplesAbout)
 
-test('nor while a node sends no statistics', { timeout }, async () => {
+test('nor while a node sends no statistics', async () => {
   harness.sim.cluster.nodes[2]!.reporting = false
   await expectNoDeadEnd([...examples.filter((line) => /pve3|list|status/.test(line)), ...onThirdNode()])
 })
 
-test('nor while a node is off', { timeout }, async () => {
+test('nor while a node is off', async () => {
   const { cluster } = harness.sim
   cutPower(cluster, cluster.nodes[2]!)
   await cluster.clock.advance(600)

@@ -49,7 +49,7 @@ test('every command finds a node in any case of letters', async () => {
   )
 })
 
-test('every command but top answers the same while a node sends no statistics', { timeout: 180_000 }, async () => {
+test('every command but top answers the same while a node sends no statistics', async () => {
   const { nodes } = harness.sim.cluster
   const otherLines = lines.filter((line) => !/^top\b/.test(line))
   const expected = await outcomesOf(otherLines)
@@ -156,7 +156,7 @@ describe('five minutes after a node went off', () => {
     expect((await say('storage delete NASAccess:iso/Win11.iso')).error?.code).toBe('guests-unread')
   })
 
-  test('no command fails because it asks that node', { timeout: 180_000 }, async () => {
+  test('no command fails because it asks that node', async () => {
     expect(
       (await outcomesOf(lines)).filter((outcome) => /: (?:node-unreachable|internal|proxmox-\w+)$/.test(outcome)),
     ).toEqual([])

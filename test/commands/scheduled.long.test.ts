@@ -30,7 +30,7 @@ test('no example that is scheduled asks again on a cluster that nobody has chang
   }
   harness.services.now = Date.now
   expect(asking).toEqual([])
-}, 120_000)
+})
 
 test('a new guest goes to the node on its card although another has more free memory by then', async () => {
   await harness.say('vm create placed at:in 2h', 'admin')

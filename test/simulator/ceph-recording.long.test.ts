@@ -162,4 +162,4 @@ test('the simulated Ceph answers as the real one did, from before the installati
   expect([...differences].filter(([seq]) => !known.includes(seq)).map(([, text]) => text)).toEqual([])
   expect(known.filter((seq) => !differences.has(seq))).toEqual([])
   expect(recordings).toHaveLength(431)
-}, 60_000)
+})

@@ -17,7 +17,7 @@ async function startQuorum(chat: Chat, { onTestFinished }: TestContext) {
 const aboutPve3 = (messages: Shown[]): Shown[] =>
   messages.filter(({ text }) => text.includes('pve3') && /offline|resolved/i.test(text))
 
-describe.concurrent('quorum start', { timeout: 240_000 }, () => {
+describe.concurrent('quorum start', () => {
   test.for([
     { platform: 'Slack', open: openSlack },
     { platform: 'Discord', open: openDiscord },

@@ -2,7 +2,6 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { type Chat, openDiscord, openSlack } from './chats.ts'
 import { GuidedInstallation, waitFor } from './guided-installation.ts'
 
-const timeout = 240_000
 const platforms = [
   { platform: 'Slack', open: openSlack },
   { platform: 'Discord', open: openDiscord },
@@ -37,7 +36,7 @@ async function expectNothingFor(stranger: string, installation: GuidedInstallati
 }
 
 describe.for(platforms)('$platform', ({ platform, open }) => {
-  test('after quorum setup, one person handles a failed node from the direct message', { timeout }, async () => {
+  test('after quorum setup, one person handles a failed node from the direct message', async () => {
     const installation = await openInstallation(open, ['main'])
     const { chat } = installation
     const alert = (fits: RegExp) => waitFor(() => chat.direct('ana').slice(0, 1), fits)
@@ -73,7 +72,7 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     expect(chat.violations).toEqual([])
   })
 
-  test('with two clusters, direct messages have the roles of the channels of each', { timeout }, async () => {
+  test('with two clusters, direct messages have the roles of the channels of each', async () => {
     const installation = await openInstallation(open, ['main', 'east'])
     const { chat } = installation
     const thread = incidentThread(chat, 'branch')
@@ -122,7 +121,7 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     expect(chat.violations).toEqual([])
   })
 
-  test("an alert's buttons and thread mean its cluster, also for a student", { timeout }, async () => {
+  test("an alert's buttons and thread mean its cluster, also for a student", async () => {
     const installation = await openInstallation(open, ['main', 'east'])
     const { chat } = installation
     const thread = incidentThread(chat, 'ops')
@@ -155,7 +154,7 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     expect(chat.violations).toEqual([])
   })
 
-  test('a sentence is offered as its command, which runs after a click', { timeout }, async () => {
+  test('a sentence is offered as its command, which runs after a click', async () => {
     const installation = await openInstallation(open, ['main'])
     const { chat } = installation
     await installation.start()

@@ -58,4 +58,4 @@ test('a slash command makes a machine: acknowledged at once, one message edited 
   expect(slack.violations).toEqual([])
   await worker.stop()
   await bot.close()
-}, 60_000)
+})

@@ -70,7 +70,7 @@ async function replaceVm(vmid: number, name: string) {
   await addVm(proxmox, vmid, name)
 }
 
-describe.concurrent('a VMID that is used again', { timeout: 120_000 }, () => {
+describe.concurrent('a VMID that is used again', () => {
   test('Start on the card of a deleted VM does not start its namesake', async () => {
     const channel = new Channel(chat)
     const line = 'vm create twin vmid:501 disk:1G memory:64M'
@@ -153,7 +153,7 @@ describe.concurrent('a VMID that is used again', { timeout: 120_000 }, () => {
   })
 })
 
-describe.concurrent('restoring', { timeout: 120_000 }, () => {
+describe.concurrent('restoring', () => {
   test('an overwritten container keeps its storages, its bind mount and its lxc.* lines', async () => {
     const channel = new Channel(chat)
     await addContainer(520, 'docker', { mp0: 'Storage:1,mp=/data,backup=1' })

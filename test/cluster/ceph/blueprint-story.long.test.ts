@@ -49,4 +49,4 @@ test('three single hosts become a cluster whose VM on Ceph survives the loss of 
   await shown(/"ceph.degraded"|[Cc]eph[^"]*degraded/)
   powerOn(sim.cluster, pve3)
   await shown(/Ceph redundancy is whole again/)
-}, 400_000)
+})

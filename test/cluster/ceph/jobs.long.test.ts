@@ -64,7 +64,7 @@ test('a monitor without quorum stops the setup before any disk is touched, and t
   expect(calls().join(', ')).toBe(
     'POST pve2/mgr/pve2, POST pve3/mgr/pve3, PUT pve2/disks/wipedisk, POST pve1/osd, POST pve2/osd, POST pve3/osd, POST pve1/pool',
   )
-}, 120_000)
+})
 
 test('a disk that was swapped after the approval is not wiped', async () => {
   const { sim } = await openCeph(1)
@@ -105,7 +105,7 @@ test('without a root worker the setup shows each line to paste and continues by 
   }
   await shell.close()
   expect(await end).toMatchObject({ state: 'ok', title: 'Ceph storage ceph set up: 3 of 3 OSDs up' })
-}, 120_000)
+})
 
 const removal = ['POST pve1/osd/0/out', 'POST pve1/stop', 'DELETE pve1/osd/0']
 
@@ -127,7 +127,6 @@ test.each([
     expect(JSON.stringify(await end)).toContain(serial)
     expect(calls().slice(-3)).toEqual([...removal.slice(1), 'POST pve1/osd'])
   },
-  120_000,
 )
 
 test('with three OSDs and a spare disk, the new OSD is filled before the old one stops', async () => {
@@ -135,7 +134,7 @@ test('with three OSDs and a spare disk, the new OSD is filled before the old one
   insertDisk(sim, node(0), '/dev/sdc')
   expect((await run('ceph osd replace 0')).state).toBe('ok')
   expect(calls()).toEqual(['POST pve1/osd', ...removal])
-}, 120_000)
+})
 
 test('an OSD in a custom bucket is destroyed by a pasted line, and the new one gets its class and bucket', async () => {
   const { sim, ceph } = await openCeph(1)
@@ -160,7 +159,7 @@ test('an OSD in a custom bucket is destroyed by a pasted line, and the new one g
 
   expect((await end).state).toBe('ok')
   expect(calls()).toEqual(['POST pve1/osd', 'POST pve1/osd/0/out', 'POST pve1/stop'])
-}, 120_000)
+})
 
 test('a setup that fails before Ceph is initialized names the nodes on which it is installed', async () => {
   const sim = await open(1)

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
 import { pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { fail } from '../../../src/simulator/fault.ts'
@@ -9,8 +9,6 @@ import { cancelAtOnce, writerOf } from '../../features/updates/cluster.ts'
 import { ProofInstallation } from '../../proof/proof-installation.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { until } from '../../until.ts'
-
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 })
 
 let proof: ProofInstallation
 beforeAll(async () => {

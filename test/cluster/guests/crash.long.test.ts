@@ -50,4 +50,4 @@ test('kill -9 during a migration, a restore, a snapshot and a bulk stop: each is
     'vm2 pve1',
   ])
   expect(guestsOf(installation).filter(({ name }) => name === 'vm1-restored')).toHaveLength(1)
-}, 120_000)
+})

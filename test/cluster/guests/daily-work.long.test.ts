@@ -70,7 +70,7 @@ async function withVms(names: string, options: VmOptions = {}): Promise<Channel>
   return new Channel(chat)
 }
 
-describe.concurrent('settings', { timeout: 120_000 }, () => {
+describe.concurrent('settings', () => {
   test('each change says whether it is in effect, and other options of the same key stay', async () => {
     const channel = await withVms('tuned', {
       running: true,
@@ -206,7 +206,7 @@ describe.concurrent('settings', { timeout: 120_000 }, () => {
   })
 })
 
-describe.concurrent('backups and migrations', { timeout: 120_000 }, () => {
+describe.concurrent('backups and migrations', () => {
   test('verify boots a copy without network and deletes it', async () => {
     const channel = await withVms('checked', { config: { agent: 1, protection: 1 } })
     let netAtStart: unknown
@@ -324,7 +324,7 @@ describe.concurrent('backups and migrations', { timeout: 120_000 }, () => {
   })
 })
 
-describe.concurrent('many guests, and expiry dates', { timeout: 120_000 }, () => {
+describe.concurrent('many guests, and expiry dates', () => {
   test('one card lists the failures, and no more than the limit run at a time', async () => {
     const channel = await withVms('many1 many2 many3 many4', { config: { tags: 'many' } })
     guest('many2').config.lock = 'backup'

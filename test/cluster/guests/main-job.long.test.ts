@@ -4,7 +4,6 @@ import { startQuorum } from './running-quorum.ts'
 
 test.concurrent.for(['8.4', '9.2'] as const)(
   'three lone hosts become a cluster whose new VMs pass a drill, on Proxmox VE %s',
-  { timeout: 240_000 },
   async (pve, { onTestFinished }) => {
     const quorum = await startQuorum({ pve, scenario: 'azuay' })
     onTestFinished(() => quorum.close())

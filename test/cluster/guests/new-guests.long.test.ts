@@ -35,7 +35,7 @@ test.for([
   },
 )
 
-describe('on Proxmox VE 9.2', { timeout: 120_000 }, () => {
+describe('on Proxmox VE 9.2', () => {
   let quorum: RunningQuorum
   const failingStarts = new Set<string>()
   beforeAll(async () => {

@@ -12,7 +12,6 @@ const cases = languages.flatMap((language) =>
 
 test.concurrent.for(cases)(
   'the daily work of a small team in $platform ($language)',
-  { timeout: 300_000 },
   async ({ platform, language }) => {
     const users = ['ana', 'luis'].map((name) => ({ name, locale: language === 'en' ? 'en-US' : 'es-419' }))
     const installation = await TestInstallation.start({ speed: 50 })

@@ -6,7 +6,6 @@ import { playTuesday } from './tuesday.ts'
 
 test.concurrent.for(languages)(
   'the daily work of a small team in the web chat (%s)',
-  { timeout: 180_000 },
   async (language, { onTestFinished }) => {
     const installation = await TestInstallation.start({ speed: 50 })
     onTestFinished(() => installation.close())

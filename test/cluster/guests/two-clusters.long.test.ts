@@ -51,9 +51,7 @@ function configure(main: RunningSim, switchOfMain: RedfishStandIn, { sim, folder
   }
 }
 
-test('the main job on the second cluster sends the first no write', { timeout: 240_000 }, async ({
-  onTestFinished,
-}) => {
+test('the main job on the second cluster sends the first no write', async ({ onTestFinished }) => {
   const main = await startMain()
   onTestFinished(() => main.close())
   const writesToMain: string[] = []

@@ -95,7 +95,6 @@ test.each(['tuned.tsv', 'held-out.tsv'])(
     expect(servedShare).toBeGreaterThanOrEqual(0.85)
     expect(harness.reported).toEqual([])
   },
-  300_000,
 )
 
 test('an offered drill is asked about once', async () => {

@@ -80,7 +80,7 @@ test('vm delete: the request, the decisions of two people and the job are record
   expect(end?.upids).toEqual(task?.upids)
   expect(new Set(story.slice(4).map(({ job }) => job))).toEqual(new Set([ordered?.job]))
   expect(story.map(({ seq }) => seq)).toEqual(story.map((_, i) => before + 1 + i))
-}, 120_000)
+})
 
 test('typed secrets are not in the audit trail', async () => {
   const line = 'vm create web9 password:hunter2secret token=quorum@pve!bot=f0a9b1c2-1111-2222-3333-444455556666'
@@ -126,7 +126,7 @@ test('a process saves the head in a file and posts it; with the file alone, remo
   expect(cut.code).toBe(1)
   await redis.del(`${prefix}:audit`)
   for (const [id, fields] of rows) await redis.xadd(`${prefix}:audit`, id, ...fields)
-}, 60_000)
+})
 
 test('quorum audit verify exits with 0 for an intact trail, and with 1 and the place for a modified one', async () => {
   const whole = await verify()

@@ -106,4 +106,4 @@ test('Redis killed -9 and started again in the middle of a job: one machine, job
     'one card',
   )
   await Promise.all([worker.stop(), bot.close()])
-}, 120_000)
+})

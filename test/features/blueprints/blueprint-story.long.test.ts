@@ -95,7 +95,7 @@ test('cluster, storages and the ISO image are created once, although the worker 
       .map(({ type }) => type)
       .sort(),
   ).toEqual(['clustercreate', 'clusterjoin', 'clusterjoin', 'download'])
-}, 120_000)
+})
 
 test('applied again, nothing is to do and nothing is sent', async () => {
   const sent: string[] = []
@@ -160,4 +160,4 @@ test('blueprint validate: pve1 fails, Win11 is recovered on pve2 in time, and on
   expect((await answer('operator', 'blueprint apply azuay', 'last')).message.title).toBe(
     'Blueprint azuay: nothing to do',
   )
-}, 120_000)
+})

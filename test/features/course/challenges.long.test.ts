@@ -29,29 +29,24 @@ const readDraw = ({ message }: ListedMessage, number: number) =>
   solutions[number - 1]!.goal.exec(message.text!)!.slice(1)
 
 describe.concurrent('a student who reads only the cards', () => {
-  test.for(solutions.map((_, index) => index + 1))(
-    'gets 10 in challenge %i, in Spanish',
-    { timeout: 180_000 },
-    async (number) => {
-      const { solve, answer } = solutions[number - 1]!
-      const student = await graduate(`lectora-${number}`)
-      const drawn = readDraw(await student.say(`aprender reto ${number}`), number)
-      expect((await student.say('aprender comprobar')).message.state).toBe('warning')
+  test.for(solutions.map((_, index) => index + 1))('gets 10 in challenge %i, in Spanish', async (number) => {
+    const { solve, answer } = solutions[number - 1]!
+    const student = await graduate(`lectora-${number}`)
+    const drawn = readDraw(await student.say(`aprender reto ${number}`), number)
+    expect((await student.say('aprender comprobar')).message.state).toBe('warning')
 
-      await solve(student, ...drawn)
-      const question = await student.reachQuestion()
-      const letter = findLetter(question, typeof answer === 'string' ? answer : answer(...drawn))
-      const { message } = await student.press(question, letter)
-      expect(message.title, JSON.stringify(message.fields)).toBe(`Reto ${number}: 10 de 10`)
-      expect(message.text).toMatch(/```\n(?:qm|pct|pve\w+|ha-manager) .*Clics: /s)
-    },
-  )
+    await solve(student, ...drawn)
+    const question = await student.reachQuestion()
+    const letter = findLetter(question, typeof answer === 'string' ? answer : answer(...drawn))
+    const { message } = await student.press(question, letter)
+    expect(message.title, JSON.stringify(message.fields)).toBe(`Reto ${number}: 10 de 10`)
+    expect(message.text).toMatch(/```\n(?:qm|pct|pve\w+|ha-manager) .*Clics: /s)
+  })
 })
 
 describe.concurrent('a student who takes every hint and sends every command that it gives', () => {
   test.for(solutions.map((_, index) => index + 1))(
     'meets the goal of challenge %i, for at most 1 point',
-    { timeout: 180_000 },
     async (number) => {
       const student = await graduate(`copiona-${number}`)
       await student.say(`aprender reto ${number}`)

@@ -7,9 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { ListedMessage } from '../../../src/core/message.ts'
 import { until } from '../../until.ts'
 
-test('the welcome and the incidents of the lab are in the language of the person who uses it', {
-  timeout: 120_000,
-}, async () => {
+test('the welcome and the incidents of the lab are in the language of the person who uses it', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'quorum-lab-'))
   const { REDIS_URL: _redis, QUORUM_CONFIG: _config, ...env } = process.env
   const lab = spawn(process.execPath, ['dist/src/cli.js', 'lab', '--port', '0', '--speed', '10'], {

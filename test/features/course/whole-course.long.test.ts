@@ -59,18 +59,14 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
     expect(shown.message.title).toMatch(/ 1 (?:of|de) 12/)
   })
 
-  test.each(Array.from({ length: 12 }, (_, index) => index + 1))(
-    'passes lesson %i',
-    { timeout: 180_000 },
-    async (number) => {
-      expect(shown.message.title).toContain(` ${number} `)
-      shown = await pass(shown)
-    },
-  )
+  test.each(Array.from({ length: 12 }, (_, index) => index + 1))('passes lesson %i', async (number) => {
+    expect(shown.message.title).toContain(` ${number} `)
+    shown = await pass(shown)
+  })
 
   test('is told that the course is complete', () => expect(shown.message.title).toBe(words.end))
 
-  test('passes the optional lesson that the last card offers', { timeout: 180_000 }, async () => {
+  test('passes the optional lesson that the last card offers', async () => {
     const end = await pass(await student().say(commandsIn(shown.message.text)[0]!))
     expect(end.message.table!.rows.map(([, state]) => state!.at(0))).toEqual(Array(13).fill('✅'))
   })
@@ -108,7 +104,7 @@ describe('other right ways, through the chat', () => {
     await passes()
   })
 
-  test('lesson 11: the power is cut by hand instead of by a drill', { timeout: 120_000 }, async () => {
+  test('lesson 11: the power is cut by hand instead of by a drill', async () => {
     await type('learn start 11', 'learn speed 20', 'drill run pve1', 'learn cut pve1')
     await passes()
   })

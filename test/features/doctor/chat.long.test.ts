@@ -101,7 +101,7 @@ test('with what the script gives, every job is done', async () => {
   const card = await done('doctor', 'admin')
   expect(row(card, 'main: Token `act`')).toEqual(['main: Token `act`', 'pass', 'quorum@pve!act is valid'])
   expect(card.table!.rows.filter(([, verdict]) => verdict === 'FAIL')).toEqual([])
-}, 120_000)
+})
 
 test('a privilege that was taken away is told after the next report, in Spanish too', async () => {
   const { roles } = installation.sim.cluster.nodes[0]!.config.access

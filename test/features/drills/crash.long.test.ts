@@ -9,7 +9,7 @@ beforeAll(async () => {
 })
 afterAll(() => Promise.all([killed?.close(), silent?.close()]))
 
-describe.concurrent('a crash in the middle of a drill', { timeout: 120_000 }, () => {
+describe.concurrent('a crash in the middle of a drill', () => {
   test('worker and bot are killed after the power loss of the only configured endpoint: the next ones measure, restore and report', async () => {
     const { installation, more } = killed
     const [bot, worker] = await Promise.all([

@@ -10,7 +10,6 @@ import { DrillWorld, hasAction } from './world.ts'
 
 let world: DrillWorld
 let worker: WorkerProcess
-const timeout = 120_000
 const speed = 50
 
 beforeAll(async () => {
@@ -74,9 +73,7 @@ test('no drill on the node that runs the bot, or through which alone it reaches 
   }
 })
 
-test('drill done ends the waiting for a node, and the report says who ended it', {
-  timeout,
-}, async () => {
+test('drill done ends the waiting for a node, and the report says who ended it', async () => {
   world.device.isDeaf = true
   const nothing = await world.answerTo('drill done', isRefused)
   expect(nothing.error?.hint).toContain('drill history')
@@ -101,9 +98,7 @@ test('drill done ends the waiting for a node, and the report says who ended it',
   await world.waitUntilHealthy()
 })
 
-test('a power device that obeys but returns an error: the node gets its power back, and the card says what to start', {
-  timeout,
-}, async () => {
+test('a power device that obeys but returns an error: the node gets its power back, and the card says what to start', async () => {
   await world.startGuestWithoutHa(107, 'db')
   world.device.isBroken = true
   const card = await world.orderDrill('drill run pve1 kind:power accept:db')
@@ -122,9 +117,6 @@ test.each([
   ['the whole drill', /^(?:step|intent):/, { state: 'failed', error: { code: 'checks-failed' } }],
 ] as const)(
   'a worker is killed, and Redis has lost what it stored last: %s is not repeated, and the node is restored',
-  {
-    timeout,
-  },
   async (_, forgotten, expected) => {
     const { installation, more } = world
     const pve1 = world.node('pve1')
@@ -157,7 +149,7 @@ test.each([
   },
 )
 
-test('an incident that closes between the question and Confirm does not make a new plan', { timeout }, async () => {
+test('an incident that closes between the question and Confirm does not make a new plan', async () => {
   const { installation, more, chat } = world
   const { cluster } = installation.sim
   const before = (await chat.messages('ops')).at(-1)?.seq ?? 0
@@ -185,9 +177,7 @@ test('an incident that closes between the question and Confirm does not make a n
   expect(inFields(message)).not.toContain('Incidents are open')
 })
 
-test('a drill whose approver loses the rights stops and restores the node', {
-  timeout,
-}, async () => {
+test('a drill whose approver loses the rights stops and restores the node', async () => {
   const { installation, more } = world
   const pve1 = world.node('pve1')
   const before = offs()

@@ -12,8 +12,6 @@ let pager: Server
 /** The requests that the pager got. */
 const paged: { event_action: string; payload?: { summary: string } }[] = []
 
-const timeout = 120_000
-
 beforeAll(async () => {
   pager = createServer((request, response) => {
     let body = ''
@@ -55,9 +53,7 @@ const setPower = (node: string, power: 'on' | 'off') =>
 const calls = () => new Caller(world.installation.sim)
 const inFields = ({ fields }: Message) => JSON.stringify(fields)
 
-test('a node that is shut down: its guest restarts on the predicted node, fails back, and its downtime is right', {
-  timeout,
-}, async () => {
+test('a node that is shut down: its guest restarts on the predicted node, fails back, and its downtime is right', async () => {
   await world.startGuestWithoutHa(106, 'db')
   const refused = await world.answerTo('drill run pve1 kind:shutdown', ({ state }) => state === 'refused')
   expect(refused.error?.says).toContain('db (vm:106)')
@@ -108,9 +104,7 @@ test('a node that is shut down: its guest restarts on the predicted node, fails 
   expect(attached).toEqual([expect.stringMatching(/^j-.*\.md$/), expect.stringMatching(/^j-.*\.json$/)])
 })
 
-test('Cancel on the card aborts a drill: the node is restored, and the card says what could not be undone', {
-  timeout,
-}, async () => {
+test('Cancel on the card aborts a drill: the node is restored, and the card says what could not be undone', async () => {
   const card = await world.orderDrill('drill run pve1 kind:shutdown')
   const pve1 = world.node('pve1')
   await until(() => pve1.power === 'stopping', 'the shutdown')
@@ -129,9 +123,7 @@ test('Cancel on the card aborts a drill: the node is restored, and the card says
   expect(nothing.error?.says).toBe('No drill is running in main.')
 })
 
-test('a reboot under the policy "conditional" moves nothing, so it needs expect:nothing', {
-  timeout,
-}, async () => {
+test('a reboot under the policy "conditional" moves nothing, so it needs expect:nothing', async () => {
   const refused = await world.answerTo(
     'drill run pve1 kind:reboot',
     ({ state }) => state === 'refused',
@@ -154,9 +146,7 @@ test('a reboot under the policy "conditional" moves nothing, so it needs expect:
   expect(errorBeyondUncertainty(down, moments), down).toBe(0)
 })
 
-test('under the policy "migrate" guests leave live and come back; another node wakes the node by Wake-on-LAN', {
-  timeout,
-}, async () => {
+test('under the policy "migrate" guests leave live and come back; another node wakes the node by Wake-on-LAN', async () => {
   const options = await calls().call('PUT', '/cluster/options', { ha: 'shutdown_policy=migrate' })
   expect(options.status).toBe(200)
   const moments = world.trackGuest()
@@ -172,9 +162,7 @@ test('under the policy "migrate" guests leave live and come back; another node w
   expect(world.node('pve2').power).toBe('on')
 })
 
-test('a network cut: the node resets itself, its guest starts elsewhere, and nobody is paged', {
-  timeout,
-}, async () => {
+test('a network cut: the node resets itself, its guest starts elsewhere, and nobody is paged', async () => {
   const card = await world.orderDrill('drill run pve1 kind:network')
   const pve1 = world.node('pve1')
   await until(() => pve1.network === 'cut', 'the cut')
@@ -195,9 +183,7 @@ test('a network cut: the node resets itself, its guest starts elsewhere, and nob
   expect(paged).toEqual([])
 })
 
-test('a real power loss right after a drill pages, and the drill changes no earlier incident', {
-  timeout,
-}, async () => {
+test('a real power loss right after a drill pages, and the drill changes no earlier incident', async () => {
   const called = (action: string) => paged.filter(({ event_action }) => event_action === action).length
   await setPower('pve1', 'off')
   await until(() => called('trigger') === 1, 'the pager')
@@ -225,9 +211,7 @@ test('a real power loss right after a drill pages, and the drill changes no earl
   await until(() => called('resolve') === 2, 'the end of the second incident')
 })
 
-test('a storage cut: guests with a disk there hang but stay started, HA moves nothing, and they continue', {
-  timeout,
-}, async () => {
+test('a storage cut: guests with a disk there hang but stay started, HA moves nothing, and they continue', async () => {
   await world.startGuestWithoutHa(106, 'db')
   const pve1 = world.node('pve1')
   const storage = () => world.installation.sim.cluster.shared.get('lvm:vg_array')!
@@ -271,9 +255,7 @@ test('a storage cut: guests with a disk there hang but stay started, HA moves no
   expect(report.log?.join('\n')).toMatch(/Storage @ pve1 inactive(.|\n)*Storage @ pve1 active/)
 })
 
-test('an aborted storage cut connects the storage at once, and says what could not be undone', {
-  timeout,
-}, async () => {
+test('an aborted storage cut connects the storage at once, and says what could not be undone', async () => {
   const card = await world.orderDrill('drill run pve1 kind:storage storage:Storage', 'es')
   const storage = world.installation.sim.cluster.shared.get('lvm:vg_array')!
   await until(() => storage.lostBy?.has('pve1') === true, 'the cut')
@@ -310,9 +292,7 @@ test('a storage cut that is impossible or would show nothing is refused with the
   expect(form.form!.fields.find(({ name }) => name === 'storage')).toMatchObject({ required: true })
 })
 
-test('when another node fails the drill stops and restores, and that node pages as usual', {
-  timeout,
-}, async () => {
+test('when another node fails the drill stops and restores, and that node pages as usual', async () => {
   const [pve1, pve3] = [world.node('pve1'), world.node('pve3')]
   const card = await world.orderDrill('drill run pve1 kind:power')
   await until(() => pve1.power === 'off', 'the power loss')
@@ -328,9 +308,7 @@ test('when another node fails the drill stops and restores, and that node pages 
   await until(() => pve3.power === 'on', 'pve3')
 })
 
-test('a node that never comes back: a person is asked again and again, and the report says what to do', {
-  timeout,
-}, async () => {
+test('a node that never comes back: a person is asked again and again, and the report says what to do', async () => {
   const { clock } = world.installation.sim.cluster
   world.device.isDeaf = true
   const card = await world.orderDrill('drill run pve1 kind:power', 'es')

@@ -2,9 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Caller } from '../../simulator/calls.ts'
 import { DrillWorld } from './world.ts'
 
-test('a drill passes when the scheduler static chooses another node than basic would', {
-  timeout: 120_000,
-}, async () => {
+test('a drill passes when the scheduler static chooses another node than basic would', async () => {
   const world = await DrillWorld.start()
   onTestFinished(() => world.close())
   const { installation, more } = world

@@ -8,7 +8,6 @@ let world: DrillWorld
 let bmc: RedfishStandIn
 /** pve1 has power, but its kernel has crashed. */
 let isHung = false
-const timeout = 120_000
 
 beforeAll(async () => {
   bmc = await RedfishStandIn.start({
@@ -27,7 +26,7 @@ beforeAll(async () => {
   ;[world.chat] = await Promise.all([installation.bot('power', more), installation.worker('power', more)])
   await world.waitUntilHealthy()
   installation.sim.cluster.clock.setSpeed(50)
-}, timeout)
+})
 afterAll(async () => {
   await world?.close()
   bmc?.close()
@@ -52,7 +51,7 @@ test('a plan says when Proxmox cannot wake a node that has no other device', asy
   expect(await planFor('pve2')).not.toContain('wakeonlan:MAC')
 })
 
-test('a node is not shut down if its BMC would not power it on', { timeout }, async () => {
+test('a node is not shut down if its BMC would not power it on', async () => {
   bmc.isReadOnly = true
   const { message } = await world.endOf(await world.orderDrill('drill run pve1'))
   bmc.isReadOnly = false
@@ -60,7 +59,7 @@ test('a node is not shut down if its BMC would not power it on', { timeout }, as
   expect(world.node('pve1').power).toBe('on')
 })
 
-test('a power drill by Redfish names each failed start with its reason, and ends', { timeout }, async () => {
+test('a power drill by Redfish names each failed start with its reason, and ends', async () => {
   await world.startGuestWithoutHa(107, 'reports')
   const { guests } = world.node('pve1').config
   guests.get(107)!.keys.cores = '500'
@@ -77,7 +76,7 @@ test('a power drill by Redfish names each failed start with its reason, and ends
   expect(world.node('pve1').power).toBe('on')
 })
 
-test('votes are lowered only once the BMC reports no power, and the node is woken by it', { timeout }, async () => {
+test('votes are lowered only once the BMC reports no power, and the node is woken by it', async () => {
   const { cluster } = world.installation.sim
   cluster.clock.setSpeed(0)
   isHung = true

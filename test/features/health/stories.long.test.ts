@@ -15,9 +15,7 @@ import type { Chat } from '../../fixtures/web-chat.ts'
 import { faults } from './faults.ts'
 import { addBareVm, addSoundVm, addVmWithAgent, configOf, day, linesOf, makeHealthy } from './healthy-cluster.ts'
 
-test('seven healthy days with nightly backups, a snapshot and replication have no finding', {
-  timeout: 300_000,
-}, async () => {
+test('seven healthy days with nightly backups, a snapshot and replication have no finding', async () => {
   const harness = await CommandHarness.open({ speed: 0 })
   onTestFinished(() => harness.close())
   const { services, proxmox } = harness
@@ -50,7 +48,7 @@ test('seven healthy days with nightly backups, a snapshot and replication have n
   expect(harness.outbox.cards.size).toBe(0)
 })
 
-test('two workers post a finding once', { timeout: 300_000 }, async () => {
+test('two workers post a finding once', async () => {
   const installation = await TestInstallation.start({ speed: 1 })
   onTestFinished(() => installation.close())
   const settings = { health: { every: '10s' }, channels: [{ post: ['web:ops'], language: 'es' }] }
@@ -66,7 +64,7 @@ test('two workers post a finding once', { timeout: 300_000 }, async () => {
   expect((await chat.messages('ops')).filter(({ id }) => id.startsWith('h-'))).toHaveLength(1)
 })
 
-describe('through the chat, with a root worker', { timeout: 200_000 }, () => {
+describe('through the chat, with a root worker', () => {
   let installation: TestInstallation
   let chat: Chat
   let worker: { close(): Promise<void> }

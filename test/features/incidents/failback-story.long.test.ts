@@ -85,5 +85,4 @@ test.each(['8.4', '9.2'] as const)(
     const incidents = (await chat.messages('ops')).flatMap(({ message }) => message.incident ?? [])
     expect(new Set(incidents).size).toBe(1)
   },
-  180_000,
 )

@@ -193,4 +193,4 @@ test('a node loses its network: the cards are the same, whether or not bot and w
       expect(actual!.filter((text) => /^line \| info \| pve1 .*\(self-fencing\)/.test(text))).toHaveLength(1)
     }, 20_000)
   }
-}, 180_000)
+})

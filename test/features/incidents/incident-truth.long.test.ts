@@ -66,7 +66,7 @@ test('the incident of a failed node stays open until every guest runs again, als
   expect(field(again!, 'Earlier incident')).toContain(first.id)
   expect(again!.state).toBe('failed')
   expect(before!.state).toBe('ok')
-}, 120_000)
+})
 
 test('a node that is powered on while HA fences it: each change is reported once and in order', async () => {
   const cluster = await WatchedCluster.start(testRedis, 2)
@@ -91,7 +91,7 @@ test('a node that is powered on while HA fences it: each change is reported once
     await cluster.call('POST', `/cluster/ha/resources/${guest}/migrate`, { node })
     await cluster.pass(160, 10)
   }
-}, 120_000)
+})
 
 test('a VM that was migrated away just before its node failed is not listed as affected', async () => {
   const cluster = await WatchedCluster.start(testRedis, 3)
@@ -102,7 +102,7 @@ test('a VM that was migrated away just before its node failed is not listed as a
   cluster.cutPower('pve1')
   await cluster.until('the card', async () => (await cluster.cards()).length > 0)
   expect((await cluster.only()).affected.map(({ name }) => name)).toEqual(['db1'])
-}, 60_000)
+})
 
 test('a token that has lost its role is not blamed on the network', async () => {
   const cluster = await WatchedCluster.start(testRedis, 4)
@@ -111,4 +111,4 @@ test('a token that has lost its role is not blamed on the network', async () => 
   const [card] = await cluster.cards()
   expect(card!.title).toBe('Cluster main cannot be read')
   expect(field(card!, 'What to do')).toMatch(/^Give the token its role again/)
-}, 60_000)
+})

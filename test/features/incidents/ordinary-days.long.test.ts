@@ -70,4 +70,4 @@ test('seven ordinary days open no incident, and a crash on the eighth does', asy
 
   expect(site.lab.incidents).toHaveLength(1)
   expect(site.lab.events.at(-1)).toMatchObject({ kind: 'guest.died', guest: `vm:${vmids.vm}` })
-}, 600_000)
+})

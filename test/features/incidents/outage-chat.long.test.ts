@@ -52,4 +52,4 @@ test('after a loss of quorum the card in the chat offers the way out, and its St
   await chat.click('operator', id, 'run.vm.start.101')
   await cardWith('the end', ({ state }) => state === 'ok')
   expect([...cluster.nodes[0]!.processes.keys()].sort()).toEqual([100, 101])
-}, 120_000)
+})

@@ -18,7 +18,6 @@ const speed = 15
 /** At this speed a worker can stall for 20 s, and the guide's `forceAfter` has not passed. */
 const shutdownSpeed = 5
 const jobEndsWithinMs = 240_000
-const timeout = 600_000
 
 async function openSite(pve: Version, { onTestFinished }: TestContext) {
   const installation = await TestInstallation.start({ pve, speed: 0 })
@@ -109,7 +108,6 @@ const answers = {
 
 test.concurrent.for(stories)(
   '$cause, on $pve: the cluster is off before upsmon halts, and comes back as it was',
-  { timeout },
   async (story, context) => {
     const { expect } = context
     const site = await openSite(story.pve, context)
@@ -142,9 +140,7 @@ test.concurrent.for(stories)(
   },
 )
 
-test.concurrent('the mains return while the guests stop: no node goes off, and all is put back', {
-  timeout,
-}, async (context) => {
+test.concurrent('the mains return while the guests stop: no node goes off, and all is put back', async (context) => {
   const { expect } = context
   const { installation, cut, cluster, awaitLastCard } = await openSite('9.2', context)
   const settings = cut.buildSettings({ poll: '500ms' })

@@ -53,7 +53,7 @@ test('three nodes with twelve guests are updated one at a time, and the card has
   }
   expect((await proof.endOf((await proof.order('node update')).id)).message.title).toBe('No updates to install')
   expect(rebootsOf(proof)).toEqual(['pve1', 'pve2', 'pve3'])
-}, 120_000)
+})
 
 test('a package that fails stops the update until it is repaired, and the same card continues', async () => {
   proof = await openOutdatedCluster(1)

@@ -40,7 +40,7 @@ test('a question of a package is left to a person, and the card names the apt th
 
   await paste(proof, 'pve1', /`(.+)`/.exec(message.error!.says)![1]!)
   expect((await resume(proof, id)).state).toBe('ok')
-}, 120_000)
+})
 
 test('an apt that somebody else runs is named, and nothing waits for it', async () => {
   proof = await openOutdatedCluster(0)
@@ -115,7 +115,7 @@ test('a node that stays away stops the update, which continues when it is back',
   expect((await resume(proof, id)).state).toBe('ok')
   expect(rebootsOf(proof)).toEqual(['pve1', 'pve2', 'pve3'])
   expect(placesOf(proof)).toEqual(places)
-}, 120_000)
+})
 
 test.each([
   ['update-node-offline', [3]],
@@ -217,7 +217,7 @@ test('guests do not return to a node that has lost a storage', async () => {
   expect((await update()).message.error?.says).toBe('Storage NASAccess is not available on pve1 after the update.')
   expect(placesOf(proof)[0]).toEqual([])
   expect(rebootsOf(proof)).toEqual(['pve1'])
-}, 120_000)
+})
 
 test('a root worker with its watcher reports itself, updates a node and opens no incident', async () => {
   proof = await openOutdatedCluster(2)
@@ -238,7 +238,7 @@ test('a root worker with its watcher reports itself, updates a node and opens no
     expect((await proof.order('incident list')).message.table).toBeUndefined()
     expect(worker.log.join()).not.toMatch(/PVEVNC|PVEAuthCookie/)
   })
-}, 180_000)
+})
 
 test('cancelling lets apt finish and reboots nothing', async () => {
   proof = await openOutdatedCluster(0)
@@ -283,4 +283,4 @@ test('three nodes with twelve guests are updated although the worker is killed a
   // Each guest leaves once. HA brings back three of them by itself.
   expect(proof.effects.filter(({ call }) => call.endsWith('/migrate'))).toHaveLength(21)
   expect(placesOf(proof)).toEqual(places)
-}, 600_000)
+})

@@ -38,4 +38,4 @@ test('the migrations of `node update` are in its thread, with the names of the g
   for (const { threadId, message } of await readMoves()) {
     expect([threadId, message.title]).toEqual([id, expect.stringMatching(/^VM \d+ \(vm\d+\) migrated/)])
   }
-}, 180_000)
+})

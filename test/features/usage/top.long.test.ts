@@ -286,7 +286,7 @@ describe.each(['8.4', '9.2'] as const)('top on Proxmox VE %s', (pve) => {
   })
 })
 
-test('the bot has rates from the reading that the watcher keeps in Redis', { timeout: 120_000 }, async () => {
+test('the bot has rates from the reading that the watcher keeps in Redis', async () => {
   const installation = await TestInstallation.start({ speed: 10 })
   onTestFinished(() => installation.close())
   const { cluster } = installation.sim

@@ -83,7 +83,7 @@ describe('what counts as an unwatched time', () => {
   })
 })
 
-describe('after an hour without a watcher', { timeout: 120_000 }, () => {
+describe('after an hour without a watcher', () => {
   const range = /some time between .+ UTC and .+ UTC/
 
   async function open() {

@@ -41,7 +41,7 @@ async function showPanel(viewport: typeof laptop): Promise<void> {
 const measureHiddenWidth = (selector: string): Promise<number> =>
   teacher.locator(selector).evaluate((box) => box.scrollWidth - box.clientWidth)
 
-describe.skipIf(!hasBrowser)("the teacher's page with 30 students", { timeout: 120_000 }, () => {
+describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
   beforeAll(async () => {
     testRedis = await TestRedis.start()
     const files = new StudentFiles(join(testRedis.folder, 'students'), () => {})

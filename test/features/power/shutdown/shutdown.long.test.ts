@@ -70,7 +70,7 @@ test('a worker that is killed at each of its writes sends each change once', asy
     offVmids: [110, 111],
   })
   expect((await readRecord()).guests).toHaveLength(10)
-}, 180_000)
+})
 
 test.each(['migrate', 'freeze'])('with the shutdown policy %s HA stays armed, and no node resets', async (policy) => {
   const { harness, site, shutDown, waitUntilOff } = await openSite()

@@ -76,7 +76,7 @@ test('on 8.4, such a guest moves once, also if the worker is killed at each step
   expect(card.state).toBe('ok')
   expect(calls.filter((call) => call === 'moveHaResource')).toHaveLength(1)
   expect(stopped.site.describe().running.db).toBe('pve3')
-}, 180_000)
+})
 
 test('a guest that people may have moved stays where it is, and the card names its node', async () => {
   const stopped = await bootOneNodeLate()
@@ -100,7 +100,7 @@ test('a worker that is killed at each step makes each change once', async () => 
   expect(card).toMatchObject({ state: 'ok', title: 'Cluster main is up again: 2 guests are back' })
   expect(processCount).toBeGreaterThan(30)
   expect(calls).toEqual(['setCephFlag', 'setCephFlag', 'guestPower', 'guestPower', 'guestPower', 'armHa'])
-}, 180_000)
+})
 
 test.each(['8.4', '9.2'] as const)(
   'on %s, a node that stays off is named, and a second start finishes',
@@ -158,7 +158,7 @@ test('without quorum it starts nothing, and names the nodes that are missing', a
   expect(await readRequest()).toMatchObject({ title: 'Please power on pve2, pve3', state: 'waiting' })
   expect(calls).toEqual([])
   expect(stopped.record.guests).toHaveLength(10)
-}, 120_000)
+})
 
 test.each(['8.4', '9.2'] as const)('on %s, a shutdown that ended before the nodes is undone', async (pve) => {
   const stopped = await StoppedSite.open({ pve, upTo: 'guests' })
