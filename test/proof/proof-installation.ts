@@ -170,7 +170,11 @@ export class ProofInstallation {
         this.#killed = () => resolve(undefined)
       })
       await this.#takeOver()
-      const end = await Promise.race([death, this.endOf(id)])
+
+      // The wait that loses the race must end, or each death would leave one more that polls the bot.
+      const waiting = new AbortController()
+      const end = await Promise.race([death, this.endOf(id, waiting.signal)])
+      waiting.abort()
       if (end) return end
     }
     throw new Error(`${id} does not end: ${JSON.stringify((await this.card(id)).message)}`)
@@ -272,8 +276,9 @@ export class ProofInstallation {
     return messages
   }
 
-  endOf(id: string): Promise<Listed> {
+  endOf(id: string, signal?: AbortSignal): Promise<Listed> {
     const look = async () => {
+      signal?.throwIfAborted()
       const messages = await this.doAsAsked()
       const card = messages.find((message) => message.id === id)!
       // A job that finds another plan than people have confirmed asks them again.
