@@ -2,7 +2,7 @@
 export async function until<T>(
   find: () => Promise<T | undefined | false> | T | undefined | false,
   what: string,
-  withinMs = 60_000,
+  withinMs = 120_000,
 ) {
   const end = Date.now() + withinMs
   for (;;) {

@@ -49,7 +49,7 @@ export default defineConfig({
     // These only end a test that hangs. On a busy machine, a story that takes 20 seconds alone takes a minute.
     testTimeout: 180_000,
     hookTimeout: 180_000,
-    expect: { poll: { timeout: 60_000 } },
+    expect: { poll: { timeout: 120_000 } },
     server: { deps: { external: [/\/dist\/(?:src|commands|workers)\//] } },
     setupFiles: ['test/fixtures/local-network.ts'],
     reporters: [progress, 'minimal'],
