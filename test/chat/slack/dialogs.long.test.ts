@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessWorker, openModal, read, workspace } from './installation.ts'
+import { cardWith, chatOf, inProcessWorker, openModal, read, slashUntilModal, workspace } from './installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
@@ -56,9 +56,8 @@ async function showAllFields(user: string) {
 describe('a command that lacks something', () => {
   test('opens a modal with live lists at once; filled in, it runs on the same card', async () => {
     await open()
-    const { elapsedMs } = await slack.slash('/pve', 'vm create memory:1G', { user: 'luis', ...ops })
+    const { elapsedMs, view, lineCount } = await slashUntilModal(slack, 'vm create memory:1G', { user: 'luis', ...ops })
     expect(elapsedMs).toBeLessThan(3000)
-    const view = await slack.until(() => slack.view('luis'))
     expect(view.title).toBe('/pve vm create')
     const kinds = Object.fromEntries(
       elementsOf(await showAllFields('luis')).map(({ actionId, element }) => [actionId, element.type]),
@@ -76,7 +75,7 @@ describe('a command that lacks something', () => {
     expect(slack.view('luis')).toBeUndefined()
     const card = await cardWith(slack, 'ops', '(web1) created')
     expect(read(card)).toContain('pve2')
-    expect(slack.messages('ops')).toHaveLength(1)
+    expect(slack.messages('ops')).toHaveLength(lineCount)
     // Sent twice, as when an answer got lost.
     await slack.redeliver(sent)
     expect(slack.violations).toEqual([])

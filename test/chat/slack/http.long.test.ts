@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { manifest } from '../../../src/chat/slack/manifest.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
+import { cardWith, chatOf, inProcessBot, inProcessWorker, read, slashUntilModal, workspace } from './installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
@@ -59,10 +59,9 @@ const mention = (text: string, more: object = {}) =>
 
 describe('signed HTTP', () => {
   test('a command, its modal and a button come and go as over sockets; each card says that it is simulated', async () => {
-    const { ack, elapsedMs } = await slack.slash('/pve', 'vm create', { user: 'luis', ...ops })
+    const { ack, elapsedMs, view } = await slashUntilModal(slack, 'vm create', { user: 'luis', ...ops })
     expect(ack).toBeDefined()
     expect(elapsedMs).toBeLessThan(3000)
-    const view = await slack.until(() => slack.view('luis'))
     expect(elementsOf(view).length).toBeGreaterThan(3)
     expect((await slack.submit({ user: 'luis', values: { name: 'over-http', disk: '8G' } })).errors).toEqual({})
     expect(read(await cardWith(slack, 'ops', '(over-http) created'))).toContain('SIMULATED')

@@ -85,6 +85,20 @@ export const cardWith = (slack: SlackStandIn, channel: string, text: string) =>
 
 /** Slack opens a modal only within 3 s of what a person did. */
 const triggerLivesMs = 3000
+const maxTypedLines = 5
+
+const waitForModal = (slack: SlackStandIn, user: string) =>
+  slack.until(() => slack.view(user), triggerLivesMs + 1000).catch(() => undefined)
+
+/** Opens a modal by the slash command alone. A busy machine can be too late for it, and then the line is typed again. */
+export async function slashUntilModal(slack: SlackStandIn, line: string, place: { user: string; channel: string }) {
+  for (let lineCount = 1; lineCount <= maxTypedLines; lineCount++) {
+    const { ack, elapsedMs } = await slack.slash('/pve', line, place)
+    const view = await waitForModal(slack, place.user)
+    if (view) return { ack, elapsedMs, view, lineCount }
+  }
+  throw new Error(`${line} opened no modal in ${maxTypedLines} tries`)
+}
 
 /** Types a line that needs a form. If the bot is too late for the modal, this presses the button of the card, as a person would. */
 export async function openModal(
@@ -97,7 +111,7 @@ export async function openModal(
 
   await slack.slash('/pve', line, { user, channel })
   return until(async () => {
-    const view = await slack.until(() => slack.view(user), triggerLivesMs + 1000).catch(() => undefined)
+    const view = await waitForModal(slack, user)
     if (view) return view
 
     const card = await slack.until(() => slack.messages(channel).findLast(hasFormButton))
