@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { arg } from '../src/core/args.ts'
 import { type Answer, act, answer, defineCommand } from '../src/core/command.ts'
 import { isDirectMessage } from '../src/core/direct-messages.ts'
 import { Refused } from '../src/core/errors.ts'
 import { moment } from '../src/core/time.ts'
+import { arg } from '../src/core/values/args.ts'
 import { nextBriefMs, parseBriefTime } from '../src/features/health/brief-time.ts'
 import type { Brief } from '../src/features/health/health-store.ts'
 

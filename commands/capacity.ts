@@ -6,10 +6,10 @@ import type { WantedGuests } from '../src/cluster/ha/capacity/new-guests.ts'
 import { overviewCard } from '../src/cluster/ha/capacity/overview-card.ts'
 import { capacityTexts } from '../src/cluster/ha/capacity/texts.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
-import { arg, formatSize, GiB, MiB } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
 import { reads } from '../src/core/needs.ts'
+import { arg, formatSize, GiB, MiB } from '../src/core/values/args.ts'
 
 const Args = z.object({
   memory: arg.size({ bare: 'M' }).optional(),

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { arg } from '../src/core/args.ts'
 import { verdictTones } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { State } from '../src/core/message.ts'
 import { tableOf } from '../src/core/table.ts'
+import { arg } from '../src/core/values/args.ts'
 import { type Check, problemsFirst, type Verdict, worstOf } from '../src/features/doctor/port.ts'
 
 /** More do not fit into a card; `quorum doctor --all` in a shell prints all of them. */

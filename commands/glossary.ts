@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { arg } from '../src/core/args.ts'
 import { answer, defineCommand, type Phrase } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
 import type { Language } from '../src/core/language.ts'
+import { arg } from '../src/core/values/args.ts'
 import { closestTerms, findTerm, terms } from '../src/features/course/glossary.ts'
 
 /** Lists a question for each name of each term. A wildcard would also take "what is web1", which asks about a guest. */

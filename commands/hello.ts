@@ -1,13 +1,13 @@
 import { z } from 'zod'
-import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { isWorking } from '../src/core/evidence/guest-condition.ts'
 import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
-import { bestEffort } from '../src/core/evidence/observed.ts'
 import type { Values } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
+import { bestEffort } from '../src/core/observed.ts'
 import type { ProxmoxPort } from '../src/core/ports.ts'
 import { holds } from '../src/core/roles.ts'
+import { arg } from '../src/core/values/args.ts'
 import { withInvitation } from '../src/features/course/invitation.ts'
 
 /** Answers a greeting with the first commands to try and the state of the cluster. */

@@ -1,14 +1,14 @@
 import { z } from 'zod'
-import { arg } from '../src/core/args.ts'
 import { type Answer, answer, defineCommand, type Plan } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
-import { aboutAt, aboutCommand } from '../src/core/help/about-command.ts'
-import { aboutGroup, allCommands, firstPage } from '../src/core/help/lists.ts'
-import type { Extent, Reader } from '../src/core/help/reader.ts'
-import { tokenize } from '../src/core/parsing/parse.ts'
-import { parseChoice } from '../src/core/parsing/values/choice.ts'
 import { roles } from '../src/core/roles.ts'
+import { arg } from '../src/core/values/args.ts'
+import { parseChoice } from '../src/core/values/choice.ts'
+import { aboutAt, aboutCommand } from '../src/dialog/help/about-command.ts'
+import { aboutGroup, allCommands, firstPage } from '../src/dialog/help/lists.ts'
+import type { Extent, Reader } from '../src/dialog/help/reader.ts'
 import { withInvitation } from '../src/features/course/invitation.ts'
+import { tokenize } from '../src/syntax/parse.ts'
 
 const atTopicPattern = /^(?:at|later|hora|a-las|m[aá]s tarde):?$/
 

@@ -8,12 +8,12 @@ import { anyNodeImpactCard } from '../src/cluster/ha/prediction/any-node-card.ts
 import { drillKinds } from '../src/cluster/ha/prediction/impact.ts'
 import { type NodeFacts, nodeImpactCard, storageImpactCard } from '../src/cluster/ha/prediction/impact-card.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
-import { arg } from '../src/core/args.ts'
+import { closestMatches } from '../src/core/closest-matches.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
 import { hasLeftCluster, listRemainingNodes } from '../src/core/evidence/node-liveness.ts'
 import { reads } from '../src/core/needs.ts'
-import { closestMatches } from '../src/core/parsing/closest-matches.ts'
+import { arg } from '../src/core/values/args.ts'
 import type { Guest, StorageConfig } from '../src/proxmox/port.ts'
 
 /** What would happen if a node or a storage failed: a prediction, which `drill run` tests. */

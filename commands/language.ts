@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { arg } from '../src/core/args.ts'
 import { act, answer, defineCommand } from '../src/core/command.ts'
 import { languages } from '../src/core/language.ts'
+import { arg } from '../src/core/values/args.ts'
 
 /** Shows or changes the language of the asker's answers. */
 export default defineCommand({

@@ -1,12 +1,10 @@
 import { z } from 'zod'
-import { arg } from '../src/core/args.ts'
-import { formatFormLine } from '../src/core/cards/request.ts'
 import { act, answer, type CommandWords, defineCommand, type PlanContext } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
 import type { Language } from '../src/core/language.ts'
 import { commandButton, optionalField } from '../src/core/message.ts'
-import { nameClusterInTitle } from '../src/core/orders/name-cluster.ts'
 import { formatDuration, plainMoments } from '../src/core/time.ts'
+import { arg } from '../src/core/values/args.ts'
 import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
 import { createReader } from '../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../src/features/incidents/incident-commands.ts'
@@ -18,6 +16,8 @@ import {
 } from '../src/features/incidents/oncall/pages/find-recipient.ts'
 import { writeStatusCard } from '../src/features/incidents/oncall/pages/page-messages.ts'
 import { isReachable, type PageRequest, pageLimit } from '../src/features/incidents/oncall/pages/pages.ts'
+import { nameClusterInTitle } from '../src/orders/name-cluster.ts'
+import { formatFormLine } from '../src/orders/request.ts'
 
 const args = z.object({
   person: arg.text({ longest: 100 }).optional(),

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { Field } from '../src/core/message.ts'
-import { knownClusters } from '../src/core/orders/choose-cluster.ts'
 import { holds, roles } from '../src/core/roles.ts'
+import { knownClusters } from '../src/orders/choose-cluster.ts'
 
 /** Shows the asker's identity and role, also to people without a role. */
 export default defineCommand({

@@ -15,11 +15,11 @@ import {
 import { findWantedAccess, smallestRole } from '../../src/cluster/access/least-access.ts'
 import { collectionOf } from '../../src/cluster/access/rights.ts'
 import { someNode } from '../../src/cluster/guests/ha-state.ts'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
+import { arg } from '../../src/core/values/args.ts'
 import type { AccessRole } from '../../src/proxmox/port.ts'
 import accessChange from '../../workers/access/access-change.ts'
 

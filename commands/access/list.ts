@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { describeRoles } from '../../src/cluster/access/describe.ts'
 import { accessPath, findSubject, isOurs, readAccess, rolesOn } from '../../src/cluster/access/granting.ts'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import type { Field } from '../../src/core/message.ts'
+import { arg } from '../../src/core/values/args.ts'
 import type { AclEntry } from '../../src/proxmox/port.ts'
 
 /** More rows are hard to read in a chat. */

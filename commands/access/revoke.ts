@@ -9,11 +9,11 @@ import {
   refuseUnconfirmed,
 } from '../../src/cluster/access/granting.ts'
 import { someNode } from '../../src/cluster/guests/ha-state.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
+import { arg } from '../../src/core/values/args.ts'
 import accessChange from '../../workers/access/access-change.ts'
 
 /** Removes one or all roles that somebody has on a path, and shows which inherited roles apply afterwards. */

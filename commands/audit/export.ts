@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { type AuditRecord, type ReadEntry, readTrail } from '../../src/core/audit.ts'
 import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { toJson } from '../../src/engine/audit/entry-text.ts'
 
 /** Exports the newest entries of the audit trail as text, with their signatures. */

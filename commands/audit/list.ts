@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { readTrail } from '../../src/core/audit.ts'
 import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { tableOf } from '../../src/core/table.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { describeEntry } from '../../src/engine/audit/entry-text.ts'
 
 /** Lists the newest entries of the audit trail, the oldest of them first. */

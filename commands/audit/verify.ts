@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { tellVerdict } from '../../src/core/audit.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { arg } from '../../src/core/values/args.ts'
 
 /** Checks the whole audit trail and shows where it was modified. */
 export default defineCommand({

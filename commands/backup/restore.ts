@@ -22,13 +22,13 @@ import {
   warnOfNamesakes,
 } from '../../src/cluster/guests/guest-command.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, type Plan, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
 import { moment } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
 import backupOverwrite from '../../workers/backups/backup-overwrite.ts'
 import backupRestore from '../../workers/backups/backup-restore.ts'
 

@@ -12,10 +12,10 @@ import {
   singleGuest,
 } from '../../src/cluster/guests/selection.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { shellOptions } from '../../src/core/shell.ts'
+import { arg } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import backupRun from '../../workers/backups/backup-run.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { someNode } from '../../src/cluster/guests/ha-state.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
+import { arg } from '../../src/core/values/args.ts'
 import backupUnschedule from '../../workers/backups/backup-unschedule.ts'
 
 /** Removes a backup job of Proxmox. */

@@ -10,11 +10,11 @@ import {
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/free-memory.ts'
 import { guestCliName } from '../../src/cluster/guests/guest.ts'
-import { arg, MiB } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg, MiB } from '../../src/core/values/args.ts'
 import backupVerify from '../../workers/backups/backup-verify.ts'
 
 /** Tests a backup by booting a temporary copy without network. The original is not touched. */

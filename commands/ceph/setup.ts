@@ -14,11 +14,11 @@ import { chooseRelease } from '../../src/cluster/ceph/setup/release.ts'
 import { setupLines } from '../../src/cluster/ceph/setup/services.ts'
 import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
 import { cephSetupEn, cephSetupEs } from '../../src/cluster/ceph/setup/texts.ts'
-import { listCephRepositoryWarnings } from '../../src/cluster/nodes/packages/repositories.ts'
+import { listCephRepositoryWarnings } from '../../src/cluster/hosts/packages/repositories.ts'
 import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import cephSetup from '../../workers/ceph/ceph-setup.ts'
 
 /** Sets up Ceph, completes an interrupted setup, or adds new disks and nodes. */

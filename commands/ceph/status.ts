@@ -5,12 +5,12 @@ import { describeRedundancy, judgeRedundancy } from '../../src/cluster/ceph/redu
 import { findSlowOsds, readDetails } from '../../src/cluster/ceph/status/status-details.ts'
 import { statusTexts } from '../../src/cluster/ceph/status/texts.ts'
 import { describeForecast } from '../../src/cluster/storage/forecast.ts'
-import { formatSize } from '../../src/core/args.ts'
 import { asDetail, percentOf } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import { formatSize } from '../../src/core/values/args.ts'
 import type { CephOsd } from '../../src/proxmox/replies/ceph.ts'
 
 /** Shows the state of Ceph in one message. The number of requests does not depend on the number of OSDs. */

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { summarizeChat } from '../../src/features/course/classroom/chat-summary.ts'
 import { findStudent, studentRefusals } from '../../src/features/course/classroom/find-student.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'

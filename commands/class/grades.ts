@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { commandButton } from '../../src/core/message.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { findStudent, studentRefusals } from '../../src/features/course/classroom/find-student.ts'
 import {
   classGradesTable,

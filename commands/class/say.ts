@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { requireTeacher, teacherRefusals } from '../../src/features/course/classroom/teaching.ts'
 
 export default defineCommand({

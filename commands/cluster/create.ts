@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { refuseForeignLinks } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { completeLinks, describeLinks, linkOptions, listLinks } from '../../src/cluster/nodes/membership/links.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import clusterCreate from '../../workers/cluster/cluster-create.ts'
 
 /** The limit of Proxmox VE for cluster names. */

@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { computeQuorum } from '../../src/cluster/ha/quorum.ts'
-import { readVoters } from '../../src/cluster/ha/voters.ts'
+import { computeQuorum } from '../../src/cluster/hosts/quorum.ts'
+import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { readAnsweringNodes } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
-import { describeReason } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
+import { describeReason } from '../../src/core/observed.ts'
 import clusterExpect from '../../workers/cluster/cluster-expect.ts'
 
 /** Gives quorum back to the nodes that are left when most are dead, by lowering the expected votes to those present. */

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { parseQdevice } from '../../src/cluster/ha/quorum.ts'
+import { parseQdevice } from '../../src/cluster/hosts/quorum.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
-import { describeReason, observe } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
+import { describeReason, observe } from '../../src/core/observed.ts'
 
 /** Shows the corosync configuration, and what a host needs to join. The join password is never shown. */
 export default defineCommand({

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import clusterRemove from '../../workers/cluster/cluster-remove.ts'
 
 /** Removes a node that two members report as offline and that no guest, rule or service depends on. */

@@ -6,10 +6,10 @@ import { findTemplate, planProvisioning } from '../../src/cluster/guests/create/
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { addressOptions } from '../../src/cluster/guests/network.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
 import { quoteForShell, shellOptions } from '../../src/core/shell.ts'
+import { arg } from '../../src/core/values/args.ts'
 import guestProvision from '../../workers/guests/guest-provision.ts'
 
 /** Creates a container from a template, which is downloaded if the node lacks it, and starts it. */

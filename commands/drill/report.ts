@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { chooseById } from '../../src/core/job.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { reportCard, reportFiles } from '../../src/features/drills/report/report-card.ts'
 import { describePicture, drillPicture } from '../../src/features/drills/report/report-picture.ts'
+import { chooseById } from '../../src/orders/job.ts'
 
 /** The report of one drill: prediction, measurement and timeline. */
 export default defineCommand({

@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
-import { parseSchedule } from '../../src/core/cron.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { formatDuration, isTimeZone } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
+import { parseSchedule } from '../../src/core/values/cron.ts'
 import {
   drillArguments,
   drillArgumentTexts,

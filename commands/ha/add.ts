@@ -8,28 +8,23 @@ import {
   refuseFirst,
   refuseWithoutQuorum,
 } from '../../src/cluster/guests/ha-state.ts'
+import { receivingNodes } from '../../src/cluster/guests/receiving-nodes.ts'
+import { findStartBlockers, replicasOf } from '../../src/cluster/guests/start-blockers.ts'
+import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
 import { type Affinities, allowedNodes, findNodeAffinity, preferredNodes } from '../../src/cluster/ha/affinity.ts'
 import { applyChanges, type HaChange, type ResourceSettings } from '../../src/cluster/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, type Group, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
-import { findStartBlockers, replicasOf } from '../../src/cluster/ha/prediction/start-blockers.ts'
-import { readStartFacts } from '../../src/cluster/ha/prediction/start-facts.ts'
-import { survivesOneFailure } from '../../src/cluster/ha/quorum.ts'
-import { receivingNodes } from '../../src/cluster/ha/receiving-nodes.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
-import { readVoters } from '../../src/cluster/ha/voters.ts'
-import {
-  describeRisk,
-  redundancyRisks,
-  type StorageRisk,
-  unreachedOn,
-} from '../../src/cluster/storage/storage-risks.ts'
-import { arg } from '../../src/core/args.ts'
+import { describeRisk, redundancyRisks, type StorageRisk, unreachedOn } from '../../src/cluster/ha/storage-risks.ts'
+import { survivesOneFailure } from '../../src/cluster/hosts/quorum.ts'
+import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
+import { arg } from '../../src/core/values/args.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { refuseWithoutQuorum, someNode } from '../../src/cluster/guests/ha-state.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import haArm from '../../workers/ha/ha-arm.ts'
 
 /** Disarms HA. Otherwise nodes that lose their network during maintenance reset themselves. */

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { refuseWithoutQuorum, someNode } from '../../src/cluster/guests/ha-state.ts'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import haPolicy from '../../workers/ha/ha-policy.ts'
 
 const policies = ['conditional', 'freeze', 'failover', 'migrate'] as const

@@ -4,9 +4,9 @@ import { type HaChange, toResourceSettings } from '../../src/cluster/ha/changes.
 import { planChanges } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
 import { leaveRules } from '../../src/cluster/ha/rule-members.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
 /** Removes a guest from HA and from its affinity rules. Its power state does not change. */

@@ -3,10 +3,10 @@ import { refuseWithoutQuorum, ruleName } from '../../src/cluster/guests/ha-state
 import { type HaChange, ruleSettings } from '../../src/cluster/ha/changes.ts'
 import { planChanges } from '../../src/cluster/ha/config-plan.ts'
 import { planDeletingGroup, readGroupFacts } from '../../src/cluster/ha/group-plans.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
 /** Deletes an affinity rule, an HA group (before Proxmox VE 9) or a draft. Its guests stay in HA. */

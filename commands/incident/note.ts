@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
 import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'

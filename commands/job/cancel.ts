@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findJob, mayChange } from '../../src/core/job.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { shellLine } from '../../src/core/shell.ts'
+import { arg } from '../../src/core/values/args.ts'
+import { findJob, mayChange } from '../../src/orders/job.ts'
 
 /** Removes a job from the queue, or stops its Proxmox task. The job's own card then lists what is left behind. */
 export default defineCommand({

@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { jobTones, timeCells } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { listScheduledJobs, visibleJobs } from '../../src/core/job.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { fill } from '../../src/core/language.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { moment } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
+import { listScheduledJobs, visibleJobs } from '../../src/orders/job.ts'
 
 const mostJobs = 20
 /** Scheduled jobs stand above the others, and must leave room for them. */

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findJob, mayChange } from '../../src/core/job.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
+import { arg } from '../../src/core/values/args.ts'
+import { findJob, mayChange } from '../../src/orders/job.ts'
 
 /** Runs a failed or cancelled job again and shows its progress on the same card. */
 export default defineCommand({

@@ -1,16 +1,16 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { asDetail, jobTones } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findJob } from '../../src/core/job.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { commandButton, optionalField, type State } from '../../src/core/message.ts'
-import { formatDueTime } from '../../src/core/orders/schedule.ts'
-import { toMessageError, withCommands } from '../../src/core/refusal.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
 import type { JobView } from '../../src/core/worker.ts'
+import { findJob } from '../../src/orders/job.ts'
+import { formatDueTime } from '../../src/orders/schedule.ts'
 import { shownTaskId } from '../../src/proxmox/tasks/task-history.ts'
+import { toMessageError, withCommands } from '../../src/syntax/refusal.ts'
 
 const states: Record<JobView['state'], State> = {
   queued: 'queued',

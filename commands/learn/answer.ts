@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { answerLetters, maxLessons } from '../../src/features/course/lesson.ts'
 import { planChallengeAnswer } from '../../src/features/course/parts/challenge.ts'
 import { planGuidedAnswer } from '../../src/features/course/parts/guided.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { maxLessons } from '../../src/features/course/lesson.ts'
 import { planChallenge } from '../../src/features/course/parts/challenge.ts'
 import { requireLesson, requireStudent } from '../../src/features/course/progress.ts'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { findRunningAttempt, isHandedIn } from '../../src/features/course/exam/attempt.ts'
 import { examPart } from '../../src/features/course/exam/exam-part.ts'
 import { planFinish, planStart } from '../../src/features/course/exam/plans.ts'

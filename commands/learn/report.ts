@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { findRunningAttempt, saveAttempt } from '../../src/features/course/exam/attempt.ts'
 import { describeDiagnosis, sheetCard } from '../../src/features/course/exam/cards.ts'
 import {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { practiceCluster } from '../../src/features/course/classroom/student.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
 import { requireStudent } from '../../src/features/course/progress.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { maxLessons } from '../../src/features/course/lesson.ts'
 import { planLesson } from '../../src/features/course/parts/guided.ts'
 import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'

@@ -9,7 +9,6 @@ import {
   worstOf,
 } from '../../src/cluster/nodes/node-check.ts'
 import { clockOffsets, readClocks, readNodes } from '../../src/cluster/nodes/node-facts.ts'
-import { arg, formatSize } from '../../src/core/args.ts'
 import { verdictTones } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
@@ -20,6 +19,7 @@ import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort, Words } from '../../src/core/ports.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { tableOf } from '../../src/core/table.ts'
+import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Node } from '../../src/proxmox/port.ts'
 
 /** Checks all nodes, and the configured hosts that are in no cluster yet, against the requirements of Proxmox VE. */

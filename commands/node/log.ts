@@ -8,12 +8,12 @@ import {
   formatLogLines,
   formatTokenId,
 } from '../../src/cluster/nodes/logs/show-log.ts'
-import { arg } from '../../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
 
 const defaultSeconds = 3600

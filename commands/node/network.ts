@@ -8,7 +8,6 @@ import {
   readAddresses,
   splitList,
 } from '../../src/cluster/nodes/network/network-plan.ts'
-import { arg } from '../../src/core/args.ts'
 import { type Answer, answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
@@ -17,6 +16,7 @@ import type { Values } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
+import { arg } from '../../src/core/values/args.ts'
 import nodeNetwork from '../../workers/nodes/node-network.ts'
 
 type Say = (key: 'list' | 'pending' | 'iface' | 'is' | 'up', values?: Values) => string

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { answerKeys } from '../../src/cluster/nodes/install/answer-file.ts'
 import type { InstallSettings } from '../../src/cluster/nodes/install/install.ts'
-import { arg } from '../../src/core/args.ts'
 import { act, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { moment } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
 
 const minutesByDuration = { '15m': 15, '30m': 30, '1h': 60, '2h': 120 } as const
 

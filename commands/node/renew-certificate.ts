@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import certificateRenew, { readProxyCertificateEnd } from '../../workers/nodes/certificate-renew.ts'
 
 /** Renews the ACME certificate of a node. Proxmox has no API to renew the one that the cluster has signed. */

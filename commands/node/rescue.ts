@@ -15,12 +15,12 @@ import {
 } from '../../src/cluster/nodes/maintenance/held-guests.ts'
 import { findStrandedGuests, moveConfigLine, refuseIfAnswering } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
-import { arg, GiB } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg, GiB } from '../../src/core/values/args.ts'
 import type { Guest, Node } from '../../src/proxmox/port.ts'
 import nodeRescue from '../../workers/nodes/node-rescue.ts'
 

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import nodeRevertNetwork from '../../workers/nodes/node-revert-network.ts'
 
 /** Discards a node's pending network changes. It asks for confirmation, since they may be somebody else's work. */

@@ -1,6 +1,5 @@
 import { z } from 'zod'
-import { findCephRelease } from '../../src/cluster/nodes/packages/repositories.ts'
-import { arg } from '../../src/core/args.ts'
+import { findCephRelease } from '../../src/cluster/hosts/packages/repositories.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
@@ -8,6 +7,7 @@ import type { Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { shellLine } from '../../src/core/shell.ts'
+import { arg } from '../../src/core/values/args.ts'
 import nodeSet from '../../workers/nodes/node-set.ts'
 
 const macAddress = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i

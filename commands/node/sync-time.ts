@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import nodeSyncTime from '../../workers/nodes/node-sync-time.ts'
 
 /** The API cannot set a clock, but chrony corrects it in one step after it starts (`makestep` in chrony.conf). */

@@ -1,14 +1,14 @@
 import { z } from 'zod'
 import { haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
-import { readMigrationFacts } from '../../src/cluster/guests/migration.ts'
 import { findUnreplacedGuests, planReturn } from '../../src/cluster/ha/drain-return.ts'
+import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { failbackLine, findDisabledFailbacks } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import nodeUndrain from '../../workers/nodes/node-undrain.ts'
 
 /** Reverses `node drain`. A note in the comment of an HA resource or group marks the failback that it disabled. */

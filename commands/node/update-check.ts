@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import nodeUpdates from '../../workers/nodes/node-updates.ts'
 
 /** Refreshes the package lists of the nodes and lists the updates. It is a job, since it needs the token `act`. */

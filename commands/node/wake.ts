@@ -1,13 +1,13 @@
 import { z } from 'zod'
 import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, type Plan, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
-import { noNode } from '../../src/core/orders/order.ts'
-import { Unreachable } from '../../src/proxmox/errors.ts'
+import { noNode } from '../../src/core/order.ts'
+import { arg } from '../../src/core/values/args.ts'
+import { Unreachable } from '../../src/proxmox/errors/errors.ts'
 import nodeWake from '../../workers/nodes/node-wake.ts'
 
 /** A node without power answers nothing, and the usual wait for it would use up the time of the plan. */

@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import type { Turns } from '../../src/cluster/access/oncall-plan.ts'
 import { personRefusals } from '../../src/cluster/access/team-refusals.ts'
-import { arg } from '../../src/core/args.ts'
 import { act, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
 import { moment } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { chainAt, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { describeHandoff, readRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import type { PlanDetails, WithWords } from '../../src/cluster/guests/guest-command.ts'
+import { describeRisk, redundancyRisks } from '../../src/cluster/ha/storage-risks.ts'
 import { inspectLun, type Lun } from '../../src/cluster/storage/lun.ts'
 import { hasSameData, listDifferences } from '../../src/cluster/storage/storage-compare.ts'
 import { canHoldDisks, sharingSupport } from '../../src/cluster/storage/storage-features.ts'
@@ -15,14 +16,13 @@ import {
   storageParams,
   storageTypes,
 } from '../../src/cluster/storage/storage-params.ts'
-import { describeRisk, redundancyRisks } from '../../src/cluster/storage/storage-risks.ts'
-import { arg, formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import type { Field } from '../../src/core/message.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Node, StorageConfig } from '../../src/proxmox/port.ts'
 import storageAdd from '../../workers/storage/storage-add.ts'
 

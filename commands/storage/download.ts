@@ -9,14 +9,14 @@ import {
   parseChecksum,
 } from '../../src/cluster/storage/download.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
-import { arg, formatSize } from '../../src/core/args.ts'
+import { closestMatches } from '../../src/core/closest-matches.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
-import { closestMatches } from '../../src/core/parsing/closest-matches.ts'
 import { shellLine } from '../../src/core/shell.ts'
+import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
 import storageDownload from '../../workers/storage/storage-download.ts'
 

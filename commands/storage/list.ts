@@ -1,14 +1,14 @@
 import { z } from 'zod'
 import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
-import { describeRisk, storageRisks } from '../../src/cluster/storage/storage-risks.ts'
+import { describeRisk, storageRisks } from '../../src/cluster/ha/storage-risks.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
-import { arg } from '../../src/core/args.ts'
 import { nearlyFullPercent, usageCell } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
+import { arg } from '../../src/core/values/args.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
 
 /** Lists the storages: a shared one in one row with all its nodes, a local one in a row for each node. */

@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { someNode } from '../../src/cluster/guests/ha-state.ts'
+import { isOnLunOf, refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
-import { isOnLunOf, refuseUsedStorage } from '../../src/cluster/storage/storage-users.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import storageRemove from '../../workers/storage/storage-remove.ts'
 
 /** Removes a storage from the configuration. Its data is kept. */

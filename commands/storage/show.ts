@@ -1,13 +1,13 @@
 import { z } from 'zod'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
+import { describeUsers, listByNode, readUsers } from '../../src/cluster/guests/storage-users.ts'
+import { describeRisk, readStorageRisks } from '../../src/cluster/ha/storage-risks.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { readReach } from '../../src/cluster/storage/storage-reach.ts'
-import { describeRisk, readStorageRisks } from '../../src/cluster/storage/storage-risks.ts'
-import { describeUsers, listByNode, readUsers } from '../../src/cluster/storage/storage-users.ts'
-import { arg } from '../../src/core/args.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 
 /** Options that are of no interest to people. */
 const hiddenOptions = new Set(['priority', 'encryption-key', 'master-pubkey'])

@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { readVolumes, storageLabel } from '../../src/cluster/storage/volumes.ts'
-import { arg } from '../../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 
 const maxRows = 60
 

@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { optionalField, type Tone } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { tableOf } from '../../src/core/table.ts'
+import { arg } from '../../src/core/values/args.ts'
 import type { TaskFilter } from '../../src/proxmox/port.ts'
 import {
   findTaskVmid,

@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
@@ -8,6 +7,7 @@ import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { redact } from '../../src/core/redact.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
 import type { Proxmox, Resources, Task, TaskFilter, TaskLog } from '../../src/proxmox/port.ts'
 import {
   findTask,

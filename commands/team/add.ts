@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { findColleague } from '../../src/cluster/access/find-colleague.ts'
 import { planMember } from '../../src/cluster/access/plan-member.ts'
 import { memberRefusals } from '../../src/cluster/access/team-refusals.ts'
-import { arg } from '../../src/core/args.ts'
 import { act, answer, defineCommand } from '../../src/core/command.ts'
 import type { Field } from '../../src/core/message.ts'
 import { holds, roles } from '../../src/core/roles.ts'
+import { arg } from '../../src/core/values/args.ts'
 
 /** Gives a person a role on all clusters, or another account. */
 export default defineCommand({

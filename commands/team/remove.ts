@@ -6,10 +6,10 @@ import {
   nameOfColleague,
 } from '../../src/cluster/access/find-colleague.ts'
 import { grantedInFile, memberRefusals } from '../../src/cluster/access/team-refusals.ts'
-import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
+import { arg } from '../../src/core/values/args.ts'
 
 /** Takes back what `team add` has given. It needs no approval, so that a stolen account can be shut out at once. */
 export default defineCommand({

@@ -4,9 +4,9 @@ import { nodesForClone, planClone } from '../../src/cluster/guests/create/clone-
 import { type ClosedNodes, readClosedNodes } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { type GuestFacts, readGuest, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg } from '../../src/core/values/args.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
 
 /** Clones a template or VM. A template gets a linked clone where its storage allows it, a VM always a full one. */

@@ -3,7 +3,6 @@ import { guestMemoryCell, guestStateCell, haTone } from '../../src/cluster/guest
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { filterText, matchesFilters } from '../../src/cluster/guests/selection.ts'
 import { isBroken, isTroubled } from '../../src/cluster/guests/troubles.ts'
-import { arg } from '../../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
@@ -12,6 +11,7 @@ import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 
 const maxRows = 500

@@ -11,16 +11,15 @@ import { type GuestFacts, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import { modelGuest } from '../../src/cluster/ha/cluster-model.ts'
+import { planDrain } from '../../src/cluster/ha/drain.ts'
 import {
   findObstacles,
   localDisksOf,
   type MigrationFacts,
   migrationLine,
   readMigrationFacts,
-} from '../../src/cluster/guests/migration.ts'
-import { modelGuest } from '../../src/cluster/ha/cluster-model.ts'
-import { planDrain } from '../../src/cluster/ha/drain.ts'
-import { arg, formatSize } from '../../src/core/args.ts'
+} from '../../src/cluster/ha/migration.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused, refuseAll } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
@@ -28,6 +27,7 @@ import { findNode } from '../../src/core/guests/find.ts'
 import { fill } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import { arg, formatSize } from '../../src/core/values/args.ts'
 import guestMigrate from '../../workers/guests/guest-migrate.ts'
 import haMigrate from '../ha/migrate.ts'
 

@@ -1,5 +1,5 @@
 import { powerCommand } from '../../src/cluster/guests/power-command.ts'
-import { arg } from '../../src/core/args.ts'
+import { arg } from '../../src/core/values/args.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
 

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { shellLine } from '../../src/core/shell.ts'
+import { arg } from '../../src/core/values/args.ts'
 import guestReplicate from '../../workers/guests/guest-replicate.ts'
 
 /** Runs a replication job of a guest now. */

@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
-import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
 import snapshotRollback from '../../workers/guests/snapshot-rollback.ts'
 
 /** Keys that describe a snapshot, or that a rollback keeps or renews. */

@@ -10,9 +10,9 @@ import {
   warnOfNamesakes,
 } from '../../src/cluster/guests/guest-command.ts'
 import { planSettingChanges, type Settings, settingArgs, settingKeys } from '../../src/cluster/guests/settings.ts'
-import { arg, MiB } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { arg, MiB } from '../../src/core/values/args.ts'
 import guestConfig from '../../workers/guests/guest-config.ts'
 
 /** Where the web interface has a setting. Those that are missing here are under "Options". */

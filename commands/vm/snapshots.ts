@@ -2,11 +2,11 @@ import { z } from 'zod'
 import { expiryIn, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
 import { redact } from '../../src/core/redact.ts'
 import { moment } from '../../src/core/time.ts'
+import { arg } from '../../src/core/values/args.ts'
 
 /** The snapshots of a guest, newest first. */
 export default defineCommand({

@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { arg } from '../../src/core/values/args.ts'
 import guestTemplate from '../../workers/guests/guest-template.ts'
 
 /** Converts a stopped guest to a template. */

@@ -3,9 +3,9 @@ import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import { changesGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { findLockTask } from '../../src/cluster/guests/lock-task.ts'
-import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { arg } from '../../src/core/values/args.ts'
 import guestUnset from '../../workers/guests/guest-unset.ts'
 
 /** Removes the lock that an interrupted task has left. Proxmox allows that only to root@pam. */

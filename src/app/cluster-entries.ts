@@ -8,7 +8,7 @@ import {
   toAmbiguityError,
 } from '../cluster/nodes/ownership.ts'
 import type { Config } from '../config.ts'
-import { observe } from '../core/evidence/observed.ts'
+import { observe } from '../core/observed.ts'
 import type { Services } from '../core/services.ts'
 import { openDevices } from '../features/drills/devices.ts'
 import type { DrillServices } from '../features/drills/drills.ts'

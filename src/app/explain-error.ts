@@ -1,7 +1,7 @@
 import type { Config } from '../config.ts'
 import { Refused, Unavailable } from '../core/errors.ts'
 import { findWriteRefusal } from '../engine/store/write-probe.ts'
-import { explain } from '../proxmox/explain.ts'
+import { explain } from '../proxmox/errors/explain.ts'
 
 /** Turns an error of Proxmox or Redis into one that says what to do. Undefined means a bug in Quorum. */
 export function explainer(config: Config) {

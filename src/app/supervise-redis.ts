@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises'
-import { bestEffort } from '../core/evidence/observed.ts'
+import { bestEffort } from '../core/observed.ts'
 import { pause } from '../core/pause.ts'
 import {
   isPrivateRedisClaimed,

@@ -11,7 +11,7 @@ import { Watcher } from '../features/watch/watcher.ts'
 import type { Clusters, Proxmox } from '../proxmox/port.ts'
 import { countLoopError } from './loop-health.ts'
 import type { Runtime } from './runtime.ts'
-import { reportUnwatched } from './worker/unwatched.ts'
+import { reportUnwatched } from './unwatched.ts'
 
 type Connections = Pick<Runtime, 'queueRedis' | 'subscriber' | 'prefix' | 'seal'>
 

@@ -1,6 +1,6 @@
 /** Checks of quorum.yaml that concern several values at once, which the schema of a single value cannot make. */
-import { closestMatches } from '../core/parsing/closest-matches.ts'
-import { parseDurationMs } from '../core/parsing/values/duration.ts'
+import { closestMatches } from '../core/closest-matches.ts'
+import { parseDurationMs } from '../core/values/duration.ts'
 import { hostAndPort, hostOf, isLinkLocal, isLoopback } from './address.ts'
 import { parseEntryKey } from './entry-keys.ts'
 import type { Finding, Path } from './faults.ts'

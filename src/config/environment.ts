@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { closestMatches } from '../core/parsing/closest-matches.ts'
+import { closestMatches } from '../core/closest-matches.ts'
 import { hostOf, isLoopback } from './address.ts'
 import { ConfigFaults, type Fault, outside } from './faults.ts'
 import { keyBytes, keyFault } from './key.ts'

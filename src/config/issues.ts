@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { closestMatches } from '../core/parsing/closest-matches.ts'
+import { closestMatches } from '../core/closest-matches.ts'
 import { type Fault, type Path, type Problem, pathText } from './faults.ts'
 import type { IssueParams } from './kinds.ts'
 import { secretPlace } from './secret-places.ts'

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { withoutInvisible } from '../core/parsing/pasted.ts'
-import { parseChoice } from '../core/parsing/values/choice.ts'
-import { parseDurationMs } from '../core/parsing/values/duration.ts'
 import { Secret } from '../core/secret.ts'
+import { parseChoice } from '../core/values/choice.ts'
+import { parseDurationMs } from '../core/values/duration.ts'
+import { withoutInvisible } from '../syntax/pasted.ts'
 
 /**
  * What the types below add to an issue of zod, whose message is what the fault says. Issues that zod raises by itself have the

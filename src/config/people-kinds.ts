@@ -1,7 +1,8 @@
 /** The kinds of value in quorum.yaml that describe people: their accounts, channels, languages and on-call times. */
+
+import { closestMatches } from '../core/closest-matches.ts'
 import { languages } from '../core/language.ts'
-import { closestMatches } from '../core/parsing/closest-matches.ts'
-import { normalizeTimes } from '../core/parsing/values/times.ts'
+import { normalizeTimes } from '../core/values/times.ts'
 import { leaf, oneOf, wrong } from './kinds.ts'
 
 const accountPattern = /^(?:slack:[UW][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._@-]{1,64})$/u

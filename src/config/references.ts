@@ -1,7 +1,7 @@
 /** Fills in the references to environment variables and files with which quorum.yaml names its secrets. */
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { closestMatches } from '../core/parsing/closest-matches.ts'
+import { closestMatches } from '../core/closest-matches.ts'
 import type { Finding, Path, Problem } from './faults.ts'
 import { findSecretUse, type ProcessRole } from './secret-places.ts'
 import { describeFileProblem, hasUndecodedBytes, readTextFile, unreadable } from './text-file.ts'

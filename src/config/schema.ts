@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { eventKinds, severities } from '../core/cluster-events.ts'
-import { parseBoolean } from '../core/parsing/values/boolean.ts'
 import { roles } from '../core/roles.ts'
+import { parseBoolean } from '../core/values/boolean.ts'
 import { installMap, passwordHash } from './install-kinds.ts'
 import {
   days,

@@ -1,10 +1,10 @@
 import type { z } from 'zod'
+import type { Sentence } from '../syntax/refusal.ts'
 import type { Refused } from './errors.ts'
 import type { Bilingual, Language, Locale, Same, Values } from './language.ts'
 import type { Field, Message } from './message.ts'
 import type { Need } from './needs.ts'
 import type { ProxmoxPort } from './ports.ts'
-import type { Sentence } from './refusal.ts'
 import type { Identity, Needed, Role } from './roles.ts'
 import type { JobRequest, Worker } from './worker.ts'
 

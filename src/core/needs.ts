@@ -1,4 +1,4 @@
-import type { Catalogue, Entry } from './catalogue.ts'
+import type { Catalogue, Entry } from '../syntax/catalogue.ts'
 import type { JobRequest, Worker } from './worker.ts'
 
 /**

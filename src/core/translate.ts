@@ -1,5 +1,5 @@
+import type { Sentence } from '../syntax/refusal.ts'
 import type { Same } from './language.ts'
-import type { Sentence } from './refusal.ts'
 
 /** The errors in a second language. For most of them a text is enough: the next step is the same command. */
 export const translateErrors = <E extends Readonly<Record<string, Sentence>>>(

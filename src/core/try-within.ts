@@ -1,4 +1,4 @@
-import { bestEffort } from './evidence/observed.ts'
+import { bestEffort } from './observed.ts'
 
 /** Gives undefined if the request fails or takes longer. */
 export function tryWithin<T>(timeoutMs: number, request: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {

@@ -8,7 +8,7 @@
  */
 import { Refused, Unavailable } from '../core/errors.ts'
 import { listUpNodes } from '../core/evidence/node-liveness.ts'
-import { observe } from '../core/evidence/observed.ts'
+import { observe } from '../core/observed.ts'
 import type { CallOptions, ClusterStatus, Proxmox, ProxmoxRoot } from './port.ts'
 
 interface Identity extends ClusterStatus {

@@ -59,7 +59,7 @@ import { routes as storageDownload } from './endpoints/storage/storage-download.
 import { routes as storagePrune } from './endpoints/storage/storage-prune.ts'
 import { routes as storageScan } from './endpoints/storage/storage-scan.ts'
 import { routes as storageStatus } from './endpoints/storage/storage-status.ts'
-import type { Routes } from './router.ts'
+import type { Routes } from './requests/router.ts'
 
 const ROUTES_BY_TOPIC: Record<string, Routes[]> = {
   access: [acl, realms, realmSync, ticket, users, pools],

@@ -1,7 +1,7 @@
 /** Reads the requests to the control API, and words its errors. */
 import type { Context } from 'hono'
 import { z } from 'zod'
-import type { SimCluster } from './model.ts'
+import type { SimCluster } from './model/model.ts'
 
 export interface ApiError {
   error: { code: string; says: string; hint: string }

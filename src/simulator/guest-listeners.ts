@@ -2,8 +2,8 @@
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { bootTimeOf } from './model/guests.ts'
+import { isRunning, type SimCluster } from './model/model.ts'
 import { isBlockedByStorage } from './model/storages.ts'
-import { isRunning, type SimCluster } from './model.ts'
 
 /** The time from the start of QEMU until the services of the guest answer. */
 const BOOT_SECONDS = 3

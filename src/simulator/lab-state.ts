@@ -1,8 +1,8 @@
 /** The real state of all nodes, for the control API and the picture in the web chat; Proxmox shows only what a node sees. */
 import { findProcess, formatSid, type GuestConfig } from './model/guests.ts'
+import { type ClusterConfig, isQuorate, isRunning, nodeByName, type SimCluster, type SimNode } from './model/model.ts'
 import { findBacking, isBlockedByStorage, isStorageOnNode, type StorageEntry } from './model/storages.ts'
-import { type ClusterConfig, isQuorate, isRunning, nodeByName, type SimCluster, type SimNode } from './model.ts'
-import type { TaskRecord } from './tasks.ts'
+import type { TaskRecord } from './system/tasks.ts'
 import { measureUps, type UpsMeasures } from './ups/battery.ts'
 
 export interface LabState {

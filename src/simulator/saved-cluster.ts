@@ -1,12 +1,12 @@
 /** Saves a simulated cluster and starts it again. Every field of `SimCluster` that is plain data is carried, also new ones. */
 import { randomInt } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'
+import { createRandom } from './base/random.ts'
 import { isBootTask, startGuestsAtBoot } from './endpoints/guests/node-guests.ts'
-import { emit, isQuorate, isRunning, type SimCluster, type SimNode } from './model.ts'
-import { createRandom } from './random.ts'
+import { emit, isQuorate, isRunning, type SimCluster, type SimNode } from './model/model.ts'
 import { sideBySide } from './side-by-side.ts'
 import { type RunningSim, startSim } from './sim.ts'
-import { isTaskRunning, type TaskRecord } from './tasks.ts'
+import { isTaskRunning, type TaskRecord } from './system/tasks.ts'
 
 interface SavedCluster {
   /** The secrets of the tokens and root's password follow from it. */

@@ -1,12 +1,12 @@
 /** The scenarios with which a lab can start. */
 
-import { addCeph, addCephGuests } from './ceph/scenario.ts'
-import { formCluster, introduceHosts, makeHost } from './hosts.ts'
+import { GIB } from './base/sizes.ts'
+import { addCeph, addCephGuests } from './ceph-scenario.ts'
 import type { Directory } from './model/access.ts'
+import type { ClusterConfig, NodeCertificate, SimCluster, SimNode } from './model/model.ts'
 import type { Backing, StorageEntry, Volume } from './model/storages.ts'
-import type { ClusterConfig, NodeCertificate, SimCluster, SimNode } from './model.ts'
 import { addOddStates } from './odd/odd-states.ts'
-import { GIB } from './sizes.ts'
+import { formCluster, introduceHosts, makeHost } from './system/hosts.ts'
 
 export const SCENARIOS = ['cluster', 'empty', 'azuay', 'odd', 'ceph'] as const
 export type Scenario = (typeof SCENARIOS)[number]

@@ -9,13 +9,13 @@ import { createServer, Server } from 'node:https'
 import { type AddressInfo, createServer as createTcpServer, type Server as TcpServer } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
-import { type Api, dispatch, identify } from './dispatch.ts'
-import { PveFault } from './fault.ts'
-import type { Credentials } from './login.ts'
-import { isRunning, lacksProxy, type NodeCertificate, type SimNode } from './model.ts'
+import { PveFault } from './base/fault.ts'
+import { isRunning, lacksProxy, type NodeCertificate, type SimNode } from './model/model.ts'
 import { openPipe } from './pipe.ts'
+import { type Api, dispatch, identify } from './requests/dispatch.ts'
+import type { Credentials } from './requests/login.ts'
+import { checkMethod, type Format, parseTarget, readParams, sendFault, sendReply } from './requests/wire.ts'
 import { connectTerminal } from './terminal/termproxy.ts'
-import { checkMethod, type Format, parseTarget, readParams, sendFault, sendReply } from './wire.ts'
 
 /** pveproxy closes idle connections after this long. */
 const IDLE_MS = 5000

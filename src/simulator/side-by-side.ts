@@ -1,7 +1,7 @@
 import { randomInt, randomUUID } from 'node:crypto'
-import type { NodeCertificate } from './model.ts'
-import { makeAuthority } from './pki.ts'
+import type { NodeCertificate } from './model/model.ts'
 import type { SimOptions } from './sim.ts'
+import { makeAuthority } from './system/pki.ts'
 
 let authorities: Promise<NodeCertificate[]> | undefined
 

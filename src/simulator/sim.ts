@@ -2,16 +2,15 @@
 import { randomInt } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { allRoutes } from './api.ts'
+import { createClock } from './base/clock.ts'
+import { createRandom } from './base/random.ts'
 import { runCeph } from './ceph/run.ts'
-import { createClock } from './clock.ts'
 import { type ControlServer, serveControl } from './control.ts'
-import type { Api } from './dispatch.ts'
+import { runHa } from './daemons/daemons.ts'
 import { GuestListeners } from './guest-listeners.ts'
-import { runHa } from './ha/daemons.ts'
-import { type NodeCertificate, RELEASES, type SimCluster } from './model.ts'
-import { notifyOfFencing } from './notifications.ts'
-import { makeAuthority, makeNodeCertificate } from './pki.ts'
-import { createRandom } from './random.ts'
+import { type NodeCertificate, RELEASES, type SimCluster } from './model/model.ts'
+import { awaitStatisticsAfterBoot } from './model/stats.ts'
+import type { Api } from './requests/dispatch.ts'
 import {
   type HostAddress,
   type HostIdentity,
@@ -22,8 +21,9 @@ import {
 } from './scenarios.ts'
 import { loadSchema, type SchemaVersion } from './schema/load.ts'
 import { type NodeServer, startNodeServer } from './server.ts'
-import { awaitStatisticsAfterBoot } from './stats.ts'
-import { killTasks } from './tasks.ts'
+import { notifyOfFencing } from './system/notifications.ts'
+import { makeAuthority, makeNodeCertificate } from './system/pki.ts'
+import { killTasks } from './system/tasks.ts'
 import { runUps } from './ups/battery.ts'
 
 export interface SimOptions {

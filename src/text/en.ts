@@ -8,11 +8,11 @@ import { haEn, haErrorsEn } from '../cluster/ha/texts.ts'
 import { clusterErrorsEn } from '../cluster/nodes/membership/texts.ts'
 import { hostsEn } from '../cluster/nodes/texts.ts'
 import { storageEn, storageErrorsEn } from '../cluster/storage/texts.ts'
-import { atErrorsEn } from '../core/parsing/at-texts.ts'
 import { blueprintEn, blueprintErrorsEn } from '../features/blueprints/texts.ts'
 import { lessonErrorsEn } from '../features/course/texts.ts'
 import { drillEn } from '../features/drills/texts.ts'
 import { incidentsEn } from '../features/incidents/texts.ts'
+import { atErrorsEn } from '../syntax/at-texts.ts'
 import { errorsEn } from './errors-en.ts'
 
 /** Texts that several commands share. A command's own texts are in its file. */

@@ -5,7 +5,7 @@ import { parseSync, Visitor } from 'oxc-parser'
 import { expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { redact } from '../../src/core/redact.ts'
-import { interpret } from '../../src/core/resolver/interpret.ts'
+import { interpret } from '../../src/dialog/resolver/interpret.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { openNodes, openReaders, openViews } from '../../src/app/clusters.ts'
 import { loadConfig } from '../../src/config.ts'
-import type { Unreachable } from '../../src/proxmox/errors.ts'
-import { cutPower } from '../../src/simulator/power.ts'
+import type { Unreachable } from '../../src/proxmox/errors/errors.ts'
+import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { failureOf } from '../proxmox/server.ts'
 

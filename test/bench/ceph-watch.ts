@@ -1,10 +1,10 @@
 import { ClusterPoller } from '../../src/features/watch/cluster-poller.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import { pullDisk } from '../../src/simulator/ceph/controls.ts'
-import { addCeph } from '../../src/simulator/ceph/scenario.ts'
-import { emptyDisk } from '../../src/simulator/hosts.ts'
-import type { SimCluster } from '../../src/simulator/model.ts'
+import { addCeph } from '../../src/simulator/ceph-scenario.ts'
+import type { SimCluster } from '../../src/simulator/model/model.ts'
 import { startSim } from '../../src/simulator/sim.ts'
+import { emptyDisk } from '../../src/simulator/system/hosts.ts'
 import type { Figure } from './figures.ts'
 
 const watchedSeconds = 900

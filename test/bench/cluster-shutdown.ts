@@ -1,4 +1,4 @@
-import type { SimCluster } from '../../src/simulator/model.ts'
+import type { SimCluster } from '../../src/simulator/model/model.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
 import { PowerCut } from '../features/power/power-cut.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'

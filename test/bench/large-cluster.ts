@@ -1,11 +1,12 @@
 /** The largest cluster that Quorum is meant for, and the processes of an installation in front of it. */
+
+import { GIB } from '../../src/simulator/base/sizes.ts'
 import { launch } from '../../src/simulator/endpoints/qemu/qemu-process.ts'
-import { formCluster, makeHost } from '../../src/simulator/hosts.ts'
 import { fillFileSystem } from '../../src/simulator/model/file-systems.ts'
 import type { ConfigKeys, GuestConfig } from '../../src/simulator/model/guests.ts'
-import type { SimCluster } from '../../src/simulator/model.ts'
+import type { SimCluster } from '../../src/simulator/model/model.ts'
 import { type ScenarioSetup, setupOf } from '../../src/simulator/scenarios.ts'
-import { GIB } from '../../src/simulator/sizes.ts'
+import { formCluster, makeHost } from '../../src/simulator/system/hosts.ts'
 import { addBackup, configOf, day, makeHealthy } from '../features/health/healthy-cluster.ts'
 import type { TestInstallation } from '../fixtures/test-installation.ts'
 import { Chat } from '../fixtures/web-chat.ts'

@@ -2,7 +2,7 @@ import { openReaders } from '../../src/app/clusters.ts'
 import { localMembership } from '../../src/app/membership.ts'
 import { openJobService, openRuntime } from '../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
-import type { Enqueue } from '../../src/core/orders/order.ts'
+import type { Enqueue } from '../../src/core/order.ts'
 import type { TestInstallation } from '../fixtures/test-installation.ts'
 import type { BenchInstallation } from './installation.ts'
 

@@ -1,6 +1,6 @@
 /** Who is notified and who is named, through the real bot and worker and both platforms. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { forbidden } from '../../src/simulator/fault.ts'
+import { forbidden } from '../../src/simulator/base/fault.ts'
 import { TestInstallation } from '../fixtures/test-installation.ts'
 import { Chat } from '../fixtures/web-chat.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'

@@ -5,7 +5,7 @@ import type { Message } from '../../src/core/message.ts'
 import { arrangeTable } from '../../src/core/table.ts'
 import { plainMoments } from '../../src/core/time.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
-import { cutNetwork } from '../../src/simulator/power.ts'
+import { cutNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 let harness: CommandHarness

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { addOddStates } from '../../src/simulator/odd/odd-states.ts'
-import { cutPower } from '../../src/simulator/power.ts'
 import { SuggestionWalk } from './dead-ends.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { cutNetwork } from '../../src/simulator/power.ts'
+import { cutNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 test('"what is down" names the nodes and guests, and calls unknown what cannot be reached', async () => {

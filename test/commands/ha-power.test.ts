@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
 import { CommandHarness, words } from './fixtures/harness.ts'

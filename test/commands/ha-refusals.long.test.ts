@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { cutPower } from '../../src/simulator/power.ts'
+import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { fieldOf, openHaHarness } from './fixtures/ha-harness.ts'
 import type { CommandHarness } from './fixtures/harness.ts'
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { cutPower, powerOn } from '../../src/simulator/power.ts'
+import { cutPower, powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { done, fieldOf, openHaHarness, runJob, warningsOf } from './fixtures/ha-harness.ts'
 import type { CommandHarness } from './fixtures/harness.ts'
 

@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, test } from 'vitest'
-import { withHintButtons } from '../../src/core/cards/hint-buttons.ts'
 import { forPeople, type Message } from '../../src/core/message.ts'
-import { spellMessage } from '../../src/core/spanish/spell-message.ts'
+import { withHintButtons } from '../../src/dialog/cards/hint-buttons.ts'
+import { spellMessage } from '../../src/syntax/spell-message.ts'
 import { CommandHarness, catalogue, words } from './fixtures/harness.ts'
 
 const harness = await CommandHarness.open()

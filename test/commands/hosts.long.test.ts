@@ -4,7 +4,7 @@ import type { ExpectedChange } from '../../src/core/expected.ts'
 import type { Message } from '../../src/core/message.ts'
 import type { RunContext } from '../../src/core/worker.ts'
 import { separateExpected } from '../../src/features/incidents/separate-expected.ts'
-import type { SimEvent, SimNode } from '../../src/simulator/model.ts'
+import type { SimEvent, SimNode } from '../../src/simulator/model/model.ts'
 import { done, fieldOf, openHaHarness, runJob, warningsOf } from './fixtures/ha-harness.ts'
 import type { CommandHarness } from './fixtures/harness.ts'
 

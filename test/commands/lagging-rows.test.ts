@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { cutPower, powerOn } from '../../src/simulator/power.ts'
-import { secondsUntilUpdate } from '../../src/simulator/stats.ts'
+import { cutPower, powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
+import { secondsUntilUpdate } from '../../src/simulator/model/stats.ts'
 import { callNode } from '../features/incidents/direct-client.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
-import { cutPower } from '../../src/simulator/power.ts'
 import type { CommandHarness } from './fixtures/harness.ts'
 import { openOddHarness } from './fixtures/odd-harness.ts'
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { stillAllowed } from '../../src/core/orders/rights.ts'
+import { stillAllowed } from '../../src/orders/rights.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
 let harness: CommandHarness

@@ -1,9 +1,9 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { requireHealthy } from '../../src/features/updates/cluster-checks.ts'
 import { waitUntilRunning } from '../../src/features/updates/node-guests.ts'
-import { PveFault } from '../../src/simulator/fault.ts'
+import { PveFault } from '../../src/simulator/base/fault.ts'
 import { haltVm } from '../../src/simulator/faults/guest-faults.ts'
-import { Reply } from '../../src/simulator/router.ts'
+import { Reply } from '../../src/simulator/requests/router.ts'
 import { done, openHaHarness, runJob } from './fixtures/ha-harness.ts'
 import type { CommandHarness } from './fixtures/harness.ts'
 

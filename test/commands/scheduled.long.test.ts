@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { replan } from '../../src/core/orders/replan.ts'
+import { replan } from '../../src/orders/replan.ts'
 import { until } from '../until.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'

@@ -1,8 +1,8 @@
 /** What the lists of Proxmox do not show: hidden guests, snippets and the cache of ZFS. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { replan } from '../../src/core/orders/replan.ts'
+import { replan } from '../../src/orders/replan.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
-import { Reply } from '../../src/simulator/router.ts'
+import { Reply } from '../../src/simulator/requests/router.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 const GiB = 1024 ** 3

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { localMembership } from '../../src/app/membership.ts'
-import { startWorker } from '../../src/app/worker.ts'
+import { startWorker } from '../../src/app/worker/worker.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
 import { connect } from '../../src/engine/store/redis.ts'

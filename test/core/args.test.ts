@@ -1,6 +1,5 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { arg, describeArg, formatSize, parseSize } from '../../src/core/args.ts'
 import {
   formatDuration,
   formatTime,
@@ -9,6 +8,7 @@ import {
   replaceMomentMarks,
   splitMoments,
 } from '../../src/core/time.ts'
+import { arg, describeArg, formatSize, parseSize } from '../../src/core/values/args.ts'
 
 const KiB = 1024
 

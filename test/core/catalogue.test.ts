@@ -1,12 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
-import { plain } from '../../src/core/cards/plain.ts'
-import { readLine } from '../../src/core/orders/read-order.ts'
-import { closestMatches } from '../../src/core/parsing/closest-matches.ts'
-import { complete } from '../../src/core/parsing/complete.ts'
-import { tokenize } from '../../src/core/parsing/parse.ts'
+import { closestMatches } from '../../src/core/closest-matches.ts'
+import { plain } from '../../src/core/plain.ts'
 import { Access, holds, roles } from '../../src/core/roles.ts'
+import { readLine } from '../../src/orders/read-order.ts'
+import { complete } from '../../src/syntax/complete.ts'
+import { tokenize } from '../../src/syntax/parse.ts'
 
 const catalogue = await loadCatalogue()
 const find = (line: string) => catalogue.findExact(tokenize(line))

@@ -1,8 +1,8 @@
 import { afterAll, describe, expect, test } from 'vitest'
 import type { Language } from '../../src/core/language.ts'
-import { complete } from '../../src/core/parsing/complete.ts'
-import { completeValue, type OwnLists } from '../../src/core/parsing/completion-values.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
+import { complete } from '../../src/syntax/complete.ts'
+import { completeValue, type OwnLists } from '../../src/syntax/completion-values.ts'
 import { CommandHarness, catalogue } from '../commands/fixtures/harness.ts'
 import { until } from '../until.ts'
 

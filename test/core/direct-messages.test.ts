@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { type Addressing, chooseCluster, requireOpenChannel } from '../../src/core/orders/choose-cluster.ts'
 import { Access, type Grant } from '../../src/core/roles.ts'
+import { type Addressing, chooseCluster, requireOpenChannel } from '../../src/orders/choose-cluster.ts'
 
 const channelsByCluster: Record<string, string[]> = { main: ['slack:CMAIN', 'discord:1'], east: ['slack:CEAST'] }
 const allChannels = Object.values(channelsByCluster).flat()

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { Cancelled, LostJob } from '../../src/core/errors.ts'
 import { findHiddenLists } from '../../src/core/evidence/hidden-lists.ts'
-import { conclude, known, observe, unobserved } from '../../src/core/evidence/observed.ts'
-import { PveError } from '../../src/proxmox/errors.ts'
+import { conclude, known, observe, unobserved } from '../../src/core/observed.ts'
+import { PveError } from '../../src/proxmox/errors/errors.ts'
 
 test.each([
   [403, 'Permission check failed (/vms/100, VM.Audit)', unobserved('privilege', 'VM.Audit (/vms/100)')],

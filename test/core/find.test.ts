@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { findGuest, readResources } from '../../src/core/guests/find.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
+import { secondsUntilUpdate } from '../../src/simulator/model/stats.ts'
 import { startSim } from '../../src/simulator/sim.ts'
-import { secondsUntilUpdate } from '../../src/simulator/stats.ts'
 
 test('all new guests are found by name before the cluster lists their names, with one request for each of their nodes', async () => {
   const sim = await startSim({ port: 0, seed: 1, speed: 0 })

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { buildFormFields } from '../../src/core/cards/form.ts'
 import type { FormField, Message } from '../../src/core/message.ts'
+import { buildFormFields } from '../../src/orders/form.ts'
 import { runJob } from '../commands/fixtures/ha-harness.ts'
 import { CommandHarness, catalogue } from '../commands/fixtures/harness.ts'
 

@@ -3,8 +3,8 @@ import { basename } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { everyJob, type Need, needsOf, workersOf } from '../../src/core/needs.ts'
-import { BUILT_IN_ROLES } from '../../src/simulator/roles.ts'
 import { loadSchema } from '../../src/simulator/schema/load.ts'
+import { BUILT_IN_ROLES } from '../../src/simulator/system/roles.ts'
 
 const catalogue = await loadCatalogue()
 const schema = loadSchema('9.2')

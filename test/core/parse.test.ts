@@ -1,16 +1,16 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
 import { type Command, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { arg } from '../../src/core/values/args.ts'
 import {
   assignArguments,
   convertArguments,
   listMissingArguments,
   longestLine,
   tokenize,
-} from '../../src/core/parsing/parse.ts'
+} from '../../src/syntax/parse.ts'
 
 const words = { summary: 's', args: { guest: 'g', storage: 's', memory: 'm', disk: 'd', full: 'f', note: 'n' } }
 

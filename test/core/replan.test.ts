@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { replan } from '../../src/core/orders/replan.ts'
+import { replan } from '../../src/orders/replan.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { toyDispatch } from '../fixtures/toy-dispatch.ts'
 

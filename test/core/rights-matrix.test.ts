@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { webChat } from '../../src/chat/web/server.ts'
-import type { Entry } from '../../src/core/catalogue.ts'
 import { Unavailable } from '../../src/core/errors.ts'
-import type { Click, TypedLine } from '../../src/core/events.ts'
+import type { Click, TypedLine } from '../../src/orders/events.ts'
+import type { Entry } from '../../src/syntax/catalogue.ts'
 
 import {
   account,

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import type { z } from 'zod'
 import { loadCatalogue } from '../../src/app/runtime.ts'
-import { describeArg } from '../../src/core/args.ts'
-import { readArguments, tokenize } from '../../src/core/parsing/parse.ts'
-import { spellKey, spellOption } from '../../src/core/spanish/spanish-arguments.ts'
-import { spellLine, spellPath } from '../../src/core/spanish/spell-line.ts'
+import { describeArg } from '../../src/core/values/args.ts'
+import { readArguments, tokenize } from '../../src/syntax/parse.ts'
+import { spellKey, spellOption } from '../../src/syntax/spanish-arguments.ts'
+import { spellLine, spellPath } from '../../src/syntax/spell-line.ts'
 
 const catalogue = await loadCatalogue()
 const spell = (line: string): string => spellLine(line, 'es', catalogue)

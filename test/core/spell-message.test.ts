@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { loadCatalogue, words } from '../../src/app/runtime.ts'
 import { Refused } from '../../src/core/errors.ts'
 import type { Message } from '../../src/core/message.ts'
-import { toMessageError, withCommands } from '../../src/core/refusal.ts'
-import { spellMessage } from '../../src/core/spanish/spell-message.ts'
+import { toMessageError, withCommands } from '../../src/syntax/refusal.ts'
+import { spellMessage } from '../../src/syntax/spell-message.ts'
 
 const catalogue = await loadCatalogue()
 const spell = (parts: Partial<Message>): Message =>

@@ -3,11 +3,11 @@ import { fileURLToPath } from 'node:url'
 import { parseSync, type Span, Visitor } from 'oxc-parser'
 import type { z } from 'zod'
 import { createProgram } from '../../src/app/cli/program.ts'
-import { describeArg } from '../../src/core/args.ts'
-import type { Catalogue, Entry } from '../../src/core/catalogue.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { takesAt } from '../../src/core/parsing/at-argument.ts'
-import { assignArguments, type Token, tokenize } from '../../src/core/parsing/parse.ts'
+import { describeArg } from '../../src/core/values/args.ts'
+import { takesAt } from '../../src/syntax/at-argument.ts'
+import type { Catalogue, Entry } from '../../src/syntax/catalogue.ts'
+import { assignArguments, type Token, tokenize } from '../../src/syntax/parse.ts'
 
 const root = fileURLToPath(new URL('../../', import.meta.url))
 

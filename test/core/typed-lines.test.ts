@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { parseSchedule } from '../../src/core/cron.ts'
-import { readLine } from '../../src/core/orders/read-order.ts'
-import { assignArguments, convertArguments } from '../../src/core/parsing/parse.ts'
-import { normalizeCalendarEvent } from '../../src/core/parsing/values/times.ts'
+import { parseSchedule } from '../../src/core/values/cron.ts'
+import { normalizeCalendarEvent } from '../../src/core/values/times.ts'
+import { readLine } from '../../src/orders/read-order.ts'
+import { assignArguments, convertArguments } from '../../src/syntax/parse.ts'
 import { catalogue } from '../commands/fixtures/harness.ts'
 
 function read(line: string) {

@@ -1,6 +1,6 @@
 /** The refusals that keep Ceph's copies, and the data on a disk that Ceph would wipe. */
 import { fillPool, insertDisk, pullDisk } from '../../src/simulator/ceph/controls.ts'
-import { addCeph } from '../../src/simulator/ceph/scenario.ts'
+import { addCeph } from '../../src/simulator/ceph-scenario.ts'
 import type { CephPool } from '../../src/simulator/model/ceph.ts'
 import { type Change, type GuardCase, inTurn } from './guard-case.ts'
 

@@ -1,9 +1,9 @@
 /** The refusals that keep the quorum, keep a node from being fenced, and keep a guest from running on two nodes. */
 import { onTestFinished } from 'vitest'
-import { formCluster } from '../../src/simulator/hosts.ts'
+import { powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { publishUpdates } from '../../src/simulator/model/packages.ts'
-import { pasteLine } from '../../src/simulator/paste.ts'
-import { powerOn } from '../../src/simulator/power.ts'
+import { formCluster } from '../../src/simulator/system/hosts.ts'
+import { pasteLine } from '../../src/simulator/system/paste.ts'
 import { makeHostCertificate, RecordingHost } from '../cluster/nodes/recording-host.ts'
 import { makeShutdownRecord } from '../features/power/shutdown-records.ts'
 import { type Change, type GuardCase, inTurn } from './guard-case.ts'

@@ -1,4 +1,4 @@
-import type { ClusterConfig, SimCluster, SimNode } from '../../src/simulator/model.ts'
+import type { ClusterConfig, SimCluster, SimNode } from '../../src/simulator/model/model.ts'
 
 /** What differs between two clusters that were changed in the same way. */
 const random = [

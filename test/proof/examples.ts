@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs'
 import { basename } from 'node:path'
-import type { Catalogue } from '../../src/core/catalogue.ts'
+import type { Catalogue } from '../../src/syntax/catalogue.ts'
 import { clusterState } from './cluster-state.ts'
 import { type Outcome, outcomeOf } from './outcome.ts'
 import type { ProofInstallation } from './proof-installation.ts'

@@ -1,5 +1,5 @@
-import type { Catalogue, Entry } from '../../src/core/catalogue.ts'
-import type { Random } from '../../src/simulator/random.ts'
+import type { Random } from '../../src/simulator/base/random.ts'
+import type { Catalogue, Entry } from '../../src/syntax/catalogue.ts'
 
 const fragments = [
   ...['__proto__', 'constructor', 'toString', 'null', 'undefined', 'NaN', 'true', 'all', '{}', '{name}', '$&', '%s'],

@@ -2,7 +2,7 @@ import { inspect } from 'node:util'
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { Secret } from '../../src/core/secret.ts'
 import { createProxmoxWriter, type ProxmoxOptions } from '../../src/proxmox/client.ts'
-import { PveError, TfaRequired } from '../../src/proxmox/errors.ts'
+import { PveError, TfaRequired } from '../../src/proxmox/errors/errors.ts'
 import { type Authority, createAuthority, failureOf, type Hit, json, startNode, type TestNode } from './server.ts'
 
 const PASSWORD = 'hunter2-très;secret'

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { askNode } from '../../src/cluster/nodes/node-probe.ts'
+import { askNode } from '../../src/cluster/hosts/node-probe.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { Endpoints } from '../../src/proxmox/http/endpoints.ts'

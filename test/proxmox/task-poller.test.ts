@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest'
-import { PveError, Unreachable } from '../../src/proxmox/errors.ts'
+import { PveError, Unreachable } from '../../src/proxmox/errors/errors.ts'
 import type { Proxmox, Task, TaskFilter, TaskLog, Upid } from '../../src/proxmox/port.ts'
+import { parseUpid } from '../../src/proxmox/replies/upid.ts'
 import { percentOf } from '../../src/proxmox/tasks/progress.ts'
 import {
   type PollerClock,
@@ -9,7 +10,6 @@ import {
   type TaskState,
   type TrackedTask,
 } from '../../src/proxmox/tasks/task-poller.ts'
-import { parseUpid } from '../../src/proxmox/tasks/upid.ts'
 import { formatUpid } from '../fixtures/format-upid.ts'
 import { gate } from '../fixtures/test-redis.ts'
 

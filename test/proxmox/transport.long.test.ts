@@ -12,7 +12,7 @@ import {
   OutcomeUnknown,
   PveError,
   Unreachable,
-} from '../../src/proxmox/errors.ts'
+} from '../../src/proxmox/errors/errors.ts'
 import { withSendCheck } from '../../src/proxmox/http/send-check.ts'
 import { type Authority, createAuthority, deadAddress, failureOf, json, startNode, type TestNode } from './server.ts'
 

@@ -5,7 +5,7 @@ import { isLocated } from '../../src/proxmox/replies/ceph.ts'
 import { isBlockedByStorage } from '../../src/simulator/model/storages.ts'
 import { restoreCluster, saveCluster } from '../../src/simulator/saved-cluster.ts'
 import type { RunningSim, SimOptions } from '../../src/simulator/sim.ts'
-import { findTask } from '../../src/simulator/tasks.ts'
+import { findTask } from '../../src/simulator/system/tasks.ts'
 import { callNode } from '../features/incidents/direct-client.ts'
 import { startTestSim } from './test-sim.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { LabTime } from '../../src/app/lab-time.ts'
-import { createClock, type WallClock } from '../../src/simulator/clock.ts'
+import { createClock, type WallClock } from '../../src/simulator/base/clock.ts'
 
 /** A wall whose time passes by hand. */
 function handWall() {

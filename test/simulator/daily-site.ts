@@ -1,8 +1,9 @@
 /** The cluster as it was before the first recording of daily work. */
+
+import { GIB, MIB } from '../../src/simulator/base/sizes.ts'
 import { launch } from '../../src/simulator/endpoints/qemu/qemu-process.ts'
+import type { ClusterConfig } from '../../src/simulator/model/model.ts'
 import type { Backing, Volume } from '../../src/simulator/model/storages.ts'
-import type { ClusterConfig } from '../../src/simulator/model.ts'
-import { GIB, MIB } from '../../src/simulator/sizes.ts'
 import { SECRET } from '../cluster/ha/recorded-site.ts'
 import { dataOf, loadDaily, type Player } from './replay.ts'
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
-import { findTask } from '../../src/simulator/tasks.ts'
+import { findTask } from '../../src/simulator/system/tasks.ts'
 import { Caller } from './calls.ts'
 import { startTestSim } from './test-sim.ts'
 

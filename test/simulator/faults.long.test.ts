@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { stallStatistics } from '../../src/simulator/faults/stalled-statistics.ts'
-import { startTask } from '../../src/simulator/tasks.ts'
+import { startTask } from '../../src/simulator/system/tasks.ts'
 import { StillLab } from './still-lab.ts'
 
 const VM = 100

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { cutPower, powerOn, shutDown } from '../../src/simulator/power.ts'
+import { cutPower, powerOn, shutDown } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { isIdle, restoreCluster, saveCluster } from '../../src/simulator/saved-cluster.ts'
 import type { SchemaVersion } from '../../src/simulator/schema/load.ts'
 import { TwelveGuests } from '../features/power/twelve-guests.ts'

@@ -1,11 +1,11 @@
 /** What guests do in the simulated cluster beyond what was recorded: volumes, space, time, and what an accident leaves. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { GuestConfig } from '../../src/simulator/model/guests.ts'
+import type { SimNode } from '../../src/simulator/model/model.ts'
 import type { Backing } from '../../src/simulator/model/storages.ts'
 import { usedOn } from '../../src/simulator/model/storages.ts'
-import type { SimNode } from '../../src/simulator/model.ts'
-import { cutPower } from '../../src/simulator/power.ts'
-import { stopTask, type TaskRecord } from '../../src/simulator/tasks.ts'
+import { stopTask, type TaskRecord } from '../../src/simulator/system/tasks.ts'
 import { Caller } from './calls.ts'
 import { startTestSim } from './test-sim.ts'
 

@@ -12,8 +12,8 @@ import {
   RELEASES,
   type SimCluster,
   type SimNode,
-} from '../../src/simulator/model.ts'
-import { type Context, type Json, makeContext } from '../../src/simulator/router.ts'
+} from '../../src/simulator/model/model.ts'
+import { type Context, type Json, makeContext } from '../../src/simulator/requests/router.ts'
 
 const FOLDER = new URL('../recordings/ha-timelines/', import.meta.url)
 const scenarios = readdirSync(FOLDER).sort()

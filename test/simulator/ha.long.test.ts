@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { cutNetwork, cutPower, healNetwork, powerOn, shutDown } from '../../src/simulator/power.ts'
+import { cutNetwork, cutPower, healNetwork, powerOn, shutDown } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { Caller } from './calls.ts'
 import { startTestSim } from './test-sim.ts'
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { createRandom } from '../../src/simulator/random.ts'
+import { createRandom } from '../../src/simulator/base/random.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
 import { callNode } from '../features/incidents/direct-client.ts'
 

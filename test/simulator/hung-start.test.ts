@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { setMonitorBlocked } from '../../src/simulator/ceph/controls.ts'
-import { addCeph, addCephGuests } from '../../src/simulator/ceph/scenario.ts'
+import { addCeph, addCephGuests } from '../../src/simulator/ceph-scenario.ts'
 import { vanishGuest } from '../../src/simulator/faults/guest-faults.ts'
 import { readRecordings } from './replay.ts'
 import { StillLab } from './still-lab.ts'

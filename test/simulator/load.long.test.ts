@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createProxmox } from '../../src/proxmox/client.ts'
-import { setLoad } from '../../src/simulator/load.ts'
+import { GIB, MIB } from '../../src/simulator/base/sizes.ts'
+import { setLoad } from '../../src/simulator/model/load.ts'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
-import { GIB, MIB } from '../../src/simulator/sizes.ts'
 import { startTestSim } from './test-sim.ts'
 
 const busy = { node: 'pve1', kind: 'qemu', vmid: 100 } as const

@@ -7,7 +7,7 @@ import { Seal } from '../../src/engine/store/seal.ts'
 import { EventLog } from '../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../src/features/watch/state.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
-import { cutNetwork } from '../../src/simulator/power.ts'
+import { cutNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { Caller } from './calls.ts'
 

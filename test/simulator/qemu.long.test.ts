@@ -3,9 +3,9 @@
  * happened between the recordings, or by hand on the machines, is done to the model at its place.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { cutNetwork, cutPower, healNetwork, powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { GuestConfig } from '../../src/simulator/model/guests.ts'
-import type { SimNode } from '../../src/simulator/model.ts'
-import { cutNetwork, cutPower, healNetwork, powerOn } from '../../src/simulator/power.ts'
+import type { SimNode } from '../../src/simulator/model/model.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
 import { addOps, startRecordedSim } from '../cluster/ha/recorded-site.ts'
 import { apiPath, dataOf, loadRecordings, type Override, Player, type Recording } from './replay.ts'

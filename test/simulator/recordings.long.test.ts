@@ -2,13 +2,13 @@
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { allRoutes } from '../../src/simulator/api.ts'
-import { makeTicket } from '../../src/simulator/login.ts'
-import type { SimNode } from '../../src/simulator/model.ts'
-import { cutNetwork, healNetwork } from '../../src/simulator/power.ts'
+import { cutNetwork, healNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
+import type { SimNode } from '../../src/simulator/model/model.ts'
+import { makeTicket } from '../../src/simulator/requests/login.ts'
 import { loadSchema } from '../../src/simulator/schema/load.ts'
 import { findEndpoint } from '../../src/simulator/schema/verify.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
-import { parseUpid } from '../../src/simulator/tasks.ts'
+import { parseUpid } from '../../src/simulator/system/tasks.ts'
 import {
   addGuest,
   addOps,

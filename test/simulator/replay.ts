@@ -9,10 +9,10 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { Agent, request } from 'node:https'
 import { gunzipSync } from 'node:zlib'
-import { makeCsrfToken, makeTicket } from '../../src/simulator/login.ts'
-import type { SimNode } from '../../src/simulator/model.ts'
+import type { SimNode } from '../../src/simulator/model/model.ts'
+import { makeCsrfToken, makeTicket } from '../../src/simulator/requests/login.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
-import { findTask } from '../../src/simulator/tasks.ts'
+import { findTask } from '../../src/simulator/system/tasks.ts'
 
 export interface Recording {
   seq: string

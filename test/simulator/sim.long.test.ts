@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test 
 import type { LabState } from '../../src/simulator/lab-state.ts'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
-import { findTask, startTask } from '../../src/simulator/tasks.ts'
+import { findTask, startTask } from '../../src/simulator/system/tasks.ts'
 import { type Answer, Player } from './replay.ts'
 
 let sim: RunningSim

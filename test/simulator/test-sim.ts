@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import type { NodeCertificate } from '../../src/simulator/model.ts'
-import { makeAuthority } from '../../src/simulator/pki.ts'
+import type { NodeCertificate } from '../../src/simulator/model/model.ts'
 import { type RunningSim, type SimOptions, startSim } from '../../src/simulator/sim.ts'
+import { makeAuthority } from '../../src/simulator/system/pki.ts'
 
 let sharedAuthorities: Promise<NodeCertificate[]> | undefined
 

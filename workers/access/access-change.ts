@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { describeRoles } from '../../src/cluster/access/describe.ts'
 import { accessClient, isApplied, isOurs, privilegesOf, rolesOn } from '../../src/cluster/access/granting.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Adds or removes entries of the access control list, and shows the roles that apply afterwards. */

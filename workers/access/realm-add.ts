@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { accessClient } from '../../src/cluster/access/granting.ts'
 import { directoryErrorCode } from '../../src/cluster/access/realms.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Adds a realm. The password for the directory is entered outside of the chat and sent only to Proxmox. */

@@ -9,8 +9,8 @@ import {
   syncParams,
 } from '../../src/cluster/access/realms.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import type { Field } from '../../src/core/message.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Longer lists are shortened. */

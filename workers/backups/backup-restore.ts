@@ -9,7 +9,7 @@ import {
 import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Restores a backup as a new guest, which stays stopped. */

@@ -10,10 +10,10 @@ import {
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
-import { formatSize } from '../../src/core/args.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
+import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Backs up one guest with vzdump, to a file or to a Proxmox Backup Server. */

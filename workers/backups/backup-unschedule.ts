@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Removes a backup job of Proxmox. Its backups stay. */

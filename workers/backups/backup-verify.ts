@@ -8,11 +8,11 @@ import { runTask, taskType, type WithSteps } from '../../src/cluster/guests/gues
 import { asksAgent } from '../../src/cluster/guests/network.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
-import { PveError } from '../../src/proxmox/errors.ts'
+import { PveError } from '../../src/proxmox/errors/errors.ts'
 import type { GuestRef } from '../../src/proxmox/port.ts'
-import { parseUpid } from '../../src/proxmox/tasks/upid.ts'
+import { parseUpid } from '../../src/proxmox/replies/upid.ts'
 
 /** Restores a backup as a copy without network, boots the copy, and deletes it again, also if the job fails or is cancelled. */
 export default defineWorker({

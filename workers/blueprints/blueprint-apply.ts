@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { fill } from '../../src/core/language.ts'
+import { known } from '../../src/core/observed.ts'
 import { leftOfParts } from '../../src/core/parts.ts'
 import { defineWorker, type JobRequest, type Outcome, type Worker } from '../../src/core/worker.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { cleanUpNoout } from '../../src/cluster/ceph/noout.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import type { Field } from '../../src/core/message.ts'
+import { known } from '../../src/core/observed.ts'
 import { leftOfParts } from '../../src/core/parts.ts'
 import { defineWorker, partJobId } from '../../src/core/worker.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'

@@ -14,9 +14,9 @@ import {
 } from '../../src/cluster/ceph/replace/steps.ts'
 import { type ChosenDisk, describeDisk } from '../../src/cluster/ceph/setup/disks.ts'
 import { createOsdNeed } from '../../src/cluster/ceph/setup/osds.ts'
-import { formatSize } from '../../src/core/args.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import type { Field } from '../../src/core/message.ts'
+import { known } from '../../src/core/observed.ts'
+import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Replaces the disk of an OSD, and ends when all data has all its copies again. */

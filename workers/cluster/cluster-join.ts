@@ -8,7 +8,7 @@ import {
 } from '../../src/cluster/nodes/membership/joined-node.ts'
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { startJoin } from '../../src/cluster/nodes/membership/start-join.ts'
-import { bestEffort, known } from '../../src/core/evidence/observed.ts'
+import { bestEffort, known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /**

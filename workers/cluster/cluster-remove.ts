@@ -1,9 +1,9 @@
 import { z } from 'zod'
+import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
-import { logInAsRoot, readRootPassword } from '../../src/cluster/nodes/root-login.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { membershipChanges, membershipWithinMs } from '../../src/core/expected.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 const goneWithinMs = 30_000

@@ -1,4 +1,4 @@
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { nameFaultTarget } from '../../src/features/drills/order.ts'
 import { newSchedule, nextOpenRun } from '../../src/features/drills/schedules/schedule.ts'

@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, diskNeeds, GuestId, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
-import { formatSize } from '../../src/core/args.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { optionalField } from '../../src/core/message.ts'
+import { known } from '../../src/core/observed.ts'
+import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Grows a disk of a guest. */

@@ -5,8 +5,8 @@ import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { configNeeds, GuestId, locateGuest, lockGuest, rebootButtons } from '../../src/cluster/guests/guest-job.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { findGuest } from '../../src/core/guests/find.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 const diskKey = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/

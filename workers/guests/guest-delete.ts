@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** How long the cluster may list a guest after it was deleted. */

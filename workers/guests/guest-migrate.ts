@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, guestButton, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
-import { migrateGuest } from '../../src/cluster/guests/migration.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { migrateGuest } from '../../src/cluster/ha/migration.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Migrates a guest that HA does not manage, and reads its state from the new node. */

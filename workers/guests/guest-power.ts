@@ -11,7 +11,7 @@ import {
 } from '../../src/cluster/guests/read-condition.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker, type Outcome } from '../../src/core/worker.ts'
 
 const actions = Object.keys(stateAfter) as [PowerAction, ...PowerAction[]]

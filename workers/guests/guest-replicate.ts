@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { GuestId, locateGuest } from '../../src/cluster/guests/guest-job.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ReplicationRun } from '../../src/proxmox/replies/health.ts'
 

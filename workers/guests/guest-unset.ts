@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, locateGuest, lockGuest, rebootButtons } from '../../src/cluster/guests/guest-job.ts'
-import { logInAsRoot, readRootPassword } from '../../src/cluster/nodes/root-login.ts'
+import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Removes a key from the configuration of a guest that Proxmox lets only root@pam remove: a lock, or a device of the node. */

@@ -11,8 +11,8 @@ import {
 } from '../../src/cluster/guests/guest-job.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { commandButton } from '../../src/core/message.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Takes a snapshot. An interrupted one would leave the guest locked, so a cancelled job lets it end. */

@@ -10,7 +10,7 @@ import {
 } from '../../src/cluster/guests/guest-job.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Deletes a snapshot. The present state of the guest does not change. */

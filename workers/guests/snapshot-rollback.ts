@@ -13,7 +13,7 @@ import {
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** The task ends before the guest has started, and its configuration can stay locked for 30 s. */

@@ -1,11 +1,11 @@
 import { z } from 'zod'
+import { bootOrderWith, discIn, isMissingFromBootOrder, noDisc } from '../../src/cluster/guests/cdrom.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { rebootButtons } from '../../src/cluster/guests/guest-job.ts'
-import { bootOrderWith, discIn, isMissingFromBootOrder, noDisc } from '../../src/cluster/storage/cdrom.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
 

@@ -2,7 +2,7 @@ import { CloneOrder, cloneGuest, cloneNeeds } from '../../src/cluster/guests/cre
 import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Clones a guest or template. */

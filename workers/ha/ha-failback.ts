@@ -8,8 +8,8 @@ import {
   warnOfMovedGuests,
 } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
+import { known } from '../../src/core/observed.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'

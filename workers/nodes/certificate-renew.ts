@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { formatDay } from '../../src/core/time.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'

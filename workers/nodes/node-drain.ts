@@ -8,9 +8,9 @@ import {
   moveSchema,
   warnOfMovedGuests,
 } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import {
   describeInterface,
   hasChange,
@@ -7,12 +8,11 @@ import {
   noInterface,
   toApiParams,
 } from '../../src/cluster/nodes/network/network.ts'
-import { readNodeState } from '../../src/cluster/nodes/node-state.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { bestEffort, describeReason, known, observe } from '../../src/core/evidence/observed.ts'
 import { hasFailed } from '../../src/core/evidence/task-exit.ts'
 import { membershipChanges } from '../../src/core/expected.ts'
 import { reads } from '../../src/core/needs.ts'
+import { bestEffort, describeReason, known, observe } from '../../src/core/observed.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker, inRound } from '../../src/core/worker.ts'
 import { readTaskError } from '../../src/proxmox/tasks/task-error.ts'

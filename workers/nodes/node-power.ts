@@ -18,14 +18,14 @@ import {
   listWorkersForAbsentNode,
   mayHaveArrived,
   sendPowerCommand,
-} from '../../src/cluster/nodes/node-presence.ts'
-import { askNode, probeTimeoutMs, waitForPowerOff } from '../../src/cluster/nodes/node-probe.ts'
-import { lacksApi, readNodeState } from '../../src/cluster/nodes/node-state.ts'
+} from '../../src/cluster/hosts/node-presence.ts'
+import { askNode, probeTimeoutMs, waitForPowerOff } from '../../src/cluster/hosts/node-probe.ts'
+import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { Refused, Unavailable } from '../../src/core/errors.ts'
 import { isAlive, judgeLiveness, type Liveness } from '../../src/core/evidence/node-liveness.ts'
-import { describeReason, known, observe, type Reason, unobserved } from '../../src/core/evidence/observed.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
+import { describeReason, known, observe, type Reason, unobserved } from '../../src/core/observed.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker, type RunContext, type WorkerWords } from '../../src/core/worker.ts'
 import { isOnlyWayIn } from '../../src/features/drills/predict.ts'

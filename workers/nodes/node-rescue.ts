@@ -1,20 +1,20 @@
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
-import { findStartBlockers } from '../../src/cluster/ha/prediction/start-blockers.ts'
-import { readStartFacts } from '../../src/cluster/ha/prediction/start-facts.ts'
+import { findStartBlockers } from '../../src/cluster/guests/start-blockers.ts'
+import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
+import { askToPaste } from '../../src/cluster/hosts/paste.ts'
 import {
   moveConfigLine,
   pasteTimes,
   refuseIfPowered,
   warnOfUnreadBmcs,
 } from '../../src/cluster/nodes/membership/dead-nodes.ts'
-import { askToPaste } from '../../src/cluster/nodes/paste.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { listRemainingNodes } from '../../src/core/evidence/node-liveness.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import { known } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker, type Outcome } from '../../src/core/worker.ts'

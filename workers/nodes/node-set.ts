@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Sets the Wake-on-LAN address and the package repository of a node. */

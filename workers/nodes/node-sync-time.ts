@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Restarts chrony. When it reaches a time server is unknown, so the job does not wait for the clock. */

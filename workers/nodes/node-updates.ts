@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { known } from '../../src/core/evidence/observed.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { refreshPackageLists } from '../../src/features/updates/refresh-lists.ts'
 

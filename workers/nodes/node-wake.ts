@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { lacksApi, readNodeState } from '../../src/cluster/nodes/node-state.ts'
+import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { hasPowerDevice, switchOnByDevice } from '../../src/cluster/nodes/power-device.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Servers need minutes to boot. */

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
-import { refuseUsedVolume } from '../../src/cluster/storage/storage-users.ts'
+import { refuseUsedVolume } from '../../src/cluster/guests/storage-users.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Deletes one volume, after checking again that no guest uses it. */

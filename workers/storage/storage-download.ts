@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
-import { formatSize } from '../../src/core/args.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
+import { known } from '../../src/core/observed.ts'
+import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker, type Leftover, type Outcome, type TaskEffect } from '../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
-import { refuseUsedStorage } from '../../src/cluster/storage/storage-users.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { reads } from '../../src/core/needs.ts'

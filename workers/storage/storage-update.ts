@@ -1,11 +1,11 @@
 import { z } from 'zod'
+import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { readStorage } from '../../src/cluster/storage/find-storage.ts'
 import { changedSettings } from '../../src/cluster/storage/storage-compare.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
-import { refuseUsedStorage } from '../../src/cluster/storage/storage-users.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { known } from '../../src/core/evidence/observed.ts'
 import { reads } from '../../src/core/needs.ts'
+import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /**

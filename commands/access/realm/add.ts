@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
 import { someNode } from '../../../src/cluster/guests/ha-state.ts'
-import { arg } from '../../../src/core/args.ts'
 import { defineCommand, run } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { reads } from '../../../src/core/needs.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
+import { arg } from '../../../src/core/values/args.ts'
 import { present } from '../../../src/proxmox/replies/parse.ts'
 import realmAdd from '../../../workers/access/realm-add.ts'
 

@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
 import { syncArgs } from '../../../src/cluster/access/realms.ts'
 import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'
-import { arg } from '../../../src/core/args.ts'
 import { defineCommand, run } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { reads } from '../../../src/core/needs.ts'
+import { arg } from '../../../src/core/values/args.ts'
 import realmSync from '../../../workers/access/realm-sync.ts'
 
 /**

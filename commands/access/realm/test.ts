@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'
-import { arg } from '../../../src/core/args.ts'
 import { defineCommand, run } from '../../../src/core/command.ts'
 import { reads } from '../../../src/core/needs.ts'
+import { arg } from '../../../src/core/values/args.ts'
 import realmSync from '../../../workers/access/realm-sync.ts'
 
 /** Runs a realm sync as a dry run and shows which users would be added and removed. */

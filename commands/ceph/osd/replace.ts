@@ -4,9 +4,9 @@ import { destroyOsdLine, placeOsdLine } from '../../../src/cluster/ceph/replace/
 import { describeDisk } from '../../../src/cluster/ceph/setup/disks.ts'
 import { createOsdLine } from '../../../src/cluster/ceph/setup/osds.ts'
 import { requireRootAccess } from '../../../src/cluster/nodes/root-access.ts'
-import { arg, formatSize } from '../../../src/core/args.ts'
 import { defineCommand, run } from '../../../src/core/command.ts'
 import { reads } from '../../../src/core/needs.ts'
+import { arg, formatSize } from '../../../src/core/values/args.ts'
 import cephOsdReplace from '../../../workers/ceph/ceph-osd-replace.ts'
 
 /** Replaces the disk of an OSD, in the order that keeps the data safest. */

@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { ruleName } from '../../../src/cluster/guests/ha-state.ts'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { findGroup } from '../../../src/cluster/ha/groups.ts'
-import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { reads } from '../../../src/core/needs.ts'
+import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 
 /** Creates an HA group; on Proxmox VE 9 a node affinity rule. It needs no guests yet. */

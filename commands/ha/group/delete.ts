@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { planDeletingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
-import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { reads } from '../../../src/core/needs.ts'
+import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 
 /** Deletes an HA group, after a confirmation if it has guests. */

@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
-import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
+import { arg } from '../../../src/core/values/args.ts'
 import guestUnset from '../../../workers/guests/guest-unset.ts'
 
 /** Removes a PCI, USB or serial device of the node from a guest. Proxmox allows that only to root@pam. */

@@ -8,8 +8,8 @@ import { chooseDiskSlot } from '../../../src/cluster/guests/disks/disk-slot.ts'
 import { readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { prefersQcow2 } from '../../../src/cluster/storage/storage-features.ts'
-import { arg, formatSize, GiB } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
+import { arg, formatSize, GiB } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Adds an empty disk to a VM, on the bus of its boot disk, or a mount point to a container. */

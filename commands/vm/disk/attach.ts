@@ -7,8 +7,8 @@ import { chooseDiskSlot, diskBuses } from '../../../src/cluster/guests/disks/dis
 import { findUnusedDisk, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
 import type { GuestFacts } from '../../../src/cluster/guests/guest.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
-import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
+import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Attaches an unused disk again: to a VM as a drive, to a container as a mount point. */

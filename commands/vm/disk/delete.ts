@@ -5,10 +5,10 @@ import { refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-fac
 import { findUnusedDisk } from '../../../src/cluster/guests/disks/disks.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
-import { readConfigs, withoutOfflineNodes } from '../../../src/cluster/storage/storage-users.ts'
-import { arg } from '../../../src/core/args.ts'
+import { readConfigs, withoutOfflineNodes } from '../../../src/cluster/guests/storage-users.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
+import { arg } from '../../../src/core/values/args.ts'
 import diskDelete from '../../../workers/guests/disk-delete.ts'
 
 /** Deletes an unused disk with its data. An attached one has to be detached first. */

@@ -6,10 +6,10 @@ import { dataDiskKeys, limitToKeys } from '../../../src/cluster/guests/config-ne
 import { readOwnership } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findDisk } from '../../../src/cluster/guests/disks/disks.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
-import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
+import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Detaches a disk. Proxmox keeps a volume of the guest as an unused disk; anything else only leaves the configuration. */

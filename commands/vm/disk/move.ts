@@ -14,11 +14,11 @@ import {
 } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { prefersQcow2 } from '../../../src/cluster/storage/storage-features.ts'
-import { arg, formatSize } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { optionalField } from '../../../src/core/message.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
+import { arg, formatSize } from '../../../src/core/values/args.ts'
 import type { StorageOnNode } from '../../../src/proxmox/port.ts'
 import diskMove from '../../../workers/guests/disk-move.ts'
 

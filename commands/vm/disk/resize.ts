@@ -4,9 +4,9 @@ import { readDiskBytes } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findVolumeDrive } from '../../../src/cluster/guests/disks/disks.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
-import { arg, formatSize, MiB } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
+import { arg, formatSize, MiB } from '../../../src/core/values/args.ts'
 import diskResize from '../../../workers/guests/disk-resize.ts'
 
 /** Grows a disk. It never shrinks one. */

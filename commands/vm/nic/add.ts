@@ -4,8 +4,8 @@ import { limitToKeys } from '../../../src/cluster/guests/config-needs.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { defaultBridge, nicArgs, nicChanges, requireBridge } from '../../../src/cluster/guests/network.ts'
 import { guestsEn, guestsEs } from '../../../src/cluster/guests/texts.ts'
-import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
+import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Adds a network card: VirtIO for a VM, with DHCP by default for a container. */

@@ -1,9 +1,9 @@
 import { withTimeLimit } from '../../chat/time-limit.ts'
 import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum } from '../../chat/web/page/wire.ts'
-import { computeQuorum, parseQdevice } from '../../cluster/ha/quorum.ts'
+import { computeQuorum, parseQdevice } from '../../cluster/hosts/quorum.ts'
 import { hasStatistics } from '../../cluster/nodes/describe-node.ts'
 import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import type { Guest, Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'
 

@@ -2,7 +2,6 @@
 import { argumentHelp } from '../../chat/discord/argument-help.ts'
 import type { DiscordConnection } from '../../chat/discord/discord.ts'
 import type { Config } from '../../config.ts'
-import type { DispatchServices } from '../../core/events.ts'
 import { spoken } from '../../core/language.ts'
 import { pause } from '../../core/pause.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -10,10 +9,11 @@ import { type Carrier, deliveryErrors } from '../../engine/messaging/delivery.ts
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { NoteForm } from '../../features/incidents/cards/incident-clicks.ts'
+import type { DispatchServices } from '../../orders/events.ts'
+import { cardLookOf, type Readers, withCompletionCache } from '../channels.ts'
 import { routeArgumentHelp } from '../classroom/dialogs.ts'
 import type { Router } from '../classroom/router.ts'
 import type { Runtime } from '../runtime.ts'
-import { cardLookOf, type Readers, withCompletionCache } from './channels.ts'
 import { reportingUndelivered } from './undelivered.ts'
 
 type Discord = NonNullable<Awaited<ReturnType<typeof openDiscordMembership>>>

@@ -5,8 +5,8 @@ import type { Message, Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Carrier } from '../../engine/messaging/delivery.ts'
 import { platformOf } from '../../engine/messaging/outbox.ts'
+import { describeChannels } from '../channels.ts'
 import type { Runtime } from '../runtime.ts'
-import { describeChannels } from './channels.ts'
 
 const keyPrefix = 'undelivered-'
 

@@ -1,6 +1,6 @@
 /** Keeps what happens to the guests of a student, for checks that judge how a state came about. */
 import type { ClusterHappening } from '../../features/course/classroom/student.ts'
-import { isRunning, type SimCluster, type SimEvent } from '../../simulator/model.ts'
+import { isRunning, type SimCluster, type SimEvent } from '../../simulator/model/model.ts'
 
 /** The history is a field of the cluster, so that both are saved and restored together. */
 type ClusterWithHistory = SimCluster & { history?: ClusterHappening[] }

@@ -1,11 +1,8 @@
 /** Decides for each line, click, form and completion whether it is about the installation's clusters or a student's. */
 
-import { Dispatch } from '../../core/dispatch.ts'
-import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
-import { originalCard } from '../../core/orders/approvals.ts'
-import { guessCommand } from '../../core/orders/read-order.ts'
-import { findAnsweredButton } from '../../core/resolver/replies.ts'
 import type { Identity, Membership } from '../../core/roles.ts'
+import { Dispatch } from '../../dialog/dispatch.ts'
+import { findAnsweredButton } from '../../dialog/resolver/replies.ts'
 import { Inbox } from '../../engine/messaging/inbox.ts'
 import {
   conversationOf,
@@ -13,6 +10,9 @@ import {
   isInOwnConversation,
   type Speaker,
 } from '../../features/course/classroom/conversation.ts'
+import { originalCard } from '../../orders/approvals.ts'
+import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
+import { guessCommand } from '../../orders/read-order.ts'
 import { groupOf, refuse } from './answers.ts'
 import { classPrefixOf, hostClass } from './hosting.ts'
 import type { Host } from './installation.ts'

@@ -8,17 +8,17 @@ import type {
 import type { NodeSwitches } from '../../features/course/classroom/student.ts'
 import { allRoutes } from '../../simulator/api.ts'
 import { pullDisk, reinsertDisk } from '../../simulator/ceph/controls.ts'
-import { addCeph } from '../../simulator/ceph/scenario.ts'
-import { dispatch } from '../../simulator/dispatch.ts'
+import { addCeph } from '../../simulator/ceph-scenario.ts'
+import { cutNetwork, cutPower, healNetwork, powerOn } from '../../simulator/endpoints/nodes/node-power.ts'
 import { freeOn } from '../../simulator/endpoints/storage/storage-volumes.ts'
 import { crashGuest, freezeVm } from '../../simulator/faults/guest-faults.ts'
 import { fillStorage } from '../../simulator/faults/storage-faults.ts'
+import { nodeByName, type SimCluster, type SimNode } from '../../simulator/model/model.ts'
 import { findBacking } from '../../simulator/model/storages.ts'
-import { nodeByName, type SimCluster, type SimNode } from '../../simulator/model.ts'
-import { cutNetwork, cutPower, healNetwork, powerOn } from '../../simulator/power.ts'
+import { dispatch } from '../../simulator/requests/dispatch.ts'
 import { settle } from '../../simulator/saved-cluster.ts'
 import { loadSchema } from '../../simulator/schema/load.ts'
-import { hasFailed, logTime } from '../../simulator/tasks.ts'
+import { hasFailed, logTime } from '../../simulator/system/tasks.ts'
 
 export async function runStep(cluster: SimCluster, step: StartingStep): Promise<void> {
   switch (step.kind) {

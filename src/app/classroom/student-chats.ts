@@ -1,6 +1,4 @@
-import { shortTitle } from '../../core/cards/order-card.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
-import type { TypedLine } from '../../core/events.ts'
 import type { ListedMessage } from '../../core/message.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -9,6 +7,8 @@ import type { Carrier } from '../../engine/messaging/delivery.ts'
 import { courseChannelOf, studentIdOf } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import { languageOf, type StudentRecord } from '../../features/course/classroom/student-files.ts'
+import type { TypedLine } from '../../orders/events.ts'
+import { shortTitle } from '../../orders/order-card.ts'
 import type { Runtime } from '../runtime.ts'
 
 /**

@@ -1,9 +1,8 @@
 import { setFlagsFromString } from 'node:v8'
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { ChangePlan } from '../../core/command.ts'
-import type { DispatchServices } from '../../core/events.ts'
 import type { Language } from '../../core/language.ts'
-import type { Order } from '../../core/orders/order.ts'
+import type { Order } from '../../core/order.ts'
 import type { Preferences } from '../../core/services.ts'
 import { steadyNow } from '../../core/time.ts'
 import { addActiveTime, addGivenLine } from '../../features/course/classroom/effort.ts'
@@ -18,6 +17,7 @@ import {
   type StudentRecord,
 } from '../../features/course/classroom/student-files.ts'
 import { StudentOutbox } from '../../features/course/classroom/student-outbox.ts'
+import type { DispatchServices } from '../../orders/events.ts'
 import { type LabState, labState } from '../../simulator/lab-state.ts'
 import { isIdle, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
 import type { RunningSim } from '../../simulator/sim.ts'

@@ -3,7 +3,6 @@ import type { ClassroomPorts } from '../../chat/web/classroom.ts'
 import type { Gradebook, GradebookEntry } from '../../chat/web/page/wire.ts'
 import type { WebPorts } from '../../chat/web/server.ts'
 import type { Language } from '../../core/language.ts'
-import { complete } from '../../core/parsing/complete.ts'
 import { conversationOf, isCourseChannel } from '../../features/course/classroom/conversation.ts'
 import {
   abbreviateEntry,
@@ -14,6 +13,7 @@ import {
 } from '../../features/course/classroom/gradebook.ts'
 import { countPassed, countRequired, numberTitles, progressTable } from '../../features/course/classroom/results.ts'
 import { viewOpenPart } from '../../features/course/parts/open-part.ts'
+import { complete } from '../../syntax/complete.ts'
 import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'

@@ -5,8 +5,8 @@ import { fill } from '../../core/language.ts'
 import { describeEntry, toJson } from '../../engine/audit/entry-text.ts'
 import { en } from '../../text/en.ts'
 import type { Audit } from '../audit.ts'
+import { UserError } from '../user-error.ts'
 import { numberBetween } from './simulator-options.ts'
-import { UserError } from './user-error.ts'
 
 /** Anyone who can read the key may read the whole trail here, without a role. */
 export function configure(command: Command): void {

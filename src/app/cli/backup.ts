@@ -8,9 +8,9 @@ import { type StoreLocation, takeBackup } from '../../engine/store/backup.ts'
 import { writeBackupFile } from '../../engine/store/backup-file.ts'
 import { refuseNewerFormat } from '../../engine/store/format.ts'
 import { checkKeyFit } from '../../engine/store/key-fit.ts'
+import { UserError } from '../user-error.ts'
 import { datedFileName, withStore } from '../with-store.ts'
 import { languageOption } from './terminal-language.ts'
-import { UserError } from './user-error.ts'
 
 const texts = {
   en: {

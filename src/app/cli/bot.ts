@@ -5,7 +5,7 @@ import { runUntilSignal } from './run-until-signal.ts'
 export function configure(command: Command): void {
   addRequireKeyOption(command).action(async () => {
     const settings = loadSettings('bot')
-    const { startBot } = await import('../bot.ts')
+    const { startBot } = await import('../bot/bot.ts')
     runUntilSignal(await startBot(settings))
   })
 }

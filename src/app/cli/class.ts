@@ -8,9 +8,9 @@ import { parseRedisUrl, readEnvironment } from '../../config.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { LoadedLessons } from '../classroom/load-lessons.ts'
 import { superviseRedis } from '../supervise-redis.ts'
+import { UserError } from '../user-error.ts'
 import { runUntilSignal } from './run-until-signal.ts'
 import { languageOption } from './terminal-language.ts'
-import { UserError } from './user-error.ts'
 
 const texts = {
   en: {
@@ -108,7 +108,7 @@ async function runClass(options: Options): Promise<void> {
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
 
   // REDIS_URL may be that of a real installation, so a class always has its own server.
-  const [redis, { startClass }] = await Promise.all([superviseRedis(dataDir, console.error), import('../class.ts')])
+  const [redis, { startClass }] = await Promise.all([superviseRedis(dataDir, console.error), import('../bot/class.ts')])
   const environment = { dataDir, redis: parseRedisUrl(redis.url), logLevel: 'error', color: shell.color } as const
   const url = `http://${address}:${port}`
   const running = await startClass({

@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import type { Command } from 'commander'
 import { leastPrivilege } from '../../cluster/access/least-privilege.ts'
 import { configurationReference } from '../../config/reference.ts'
-import type { Catalogue } from '../../core/catalogue.ts'
-import { reference } from '../../core/help/reference.ts'
 import type { Language } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
-import { errorReference } from '../../proxmox/error-reference.ts'
+import { reference } from '../../dialog/help/reference.ts'
+import { errorReference } from '../../proxmox/errors/error-reference.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
 
 export function configure(command: Command): void {
   command.action(async () => {

@@ -10,7 +10,7 @@ export function configure(command: Command): void {
     .option('--watch', 'restart the bot and the worker after each build; npm run lab also builds at each change')
     .addOption(languageOption())
     .action(async ({ watch = false, language, ...simulator }: SimOptions & { watch?: boolean; language: Language }) => {
-      const { runLab } = await import('../lab.ts')
+      const { runLab } = await import('../lab/lab.ts')
       runUntilSignal(await runLab({ simulator, isWatching: watch, language, print: (line) => console.log(line) }))
     })
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
-import { UserError } from './user-error.ts'
+import { UserError } from '../user-error.ts'
 
 /** The printed command contains the node's installation token, which is a secret. */
 export function configure(command: Command): void {
@@ -12,7 +12,7 @@ export function configure(command: Command): void {
       throw new UserError(`There is no unattended installation for ${name}. ${known}`)
     }
 
-    const { installUrl, mediumCommand } = await import('../bot/install.ts')
+    const { installUrl, mediumCommand } = await import('../install.ts')
     const { Seal } = await import('../../engine/store/seal.ts')
     const url = installUrl(config)
     if (url === undefined) throw new UserError('http.install has no address that a node can reach: add url: https://…')

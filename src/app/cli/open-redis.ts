@@ -3,7 +3,7 @@ import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
 import { refuseNewerFormat } from '../../engine/store/format.ts'
 import { connect, ready } from '../../engine/store/redis.ts'
 import { Seal } from '../../engine/store/seal.ts'
-import { UserError } from './user-error.ts'
+import { UserError } from '../user-error.ts'
 
 const answerWithinMs = 3000
 

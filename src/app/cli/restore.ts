@@ -8,9 +8,9 @@ import { restoreBackup, type StoreLocation, takeBackup } from '../../engine/stor
 import { NewerBackup, readBackupFile, type SignedBackup, writeBackupFile } from '../../engine/store/backup-file.ts'
 import { isInUse } from '../../engine/store/presence.ts'
 import { openAudit } from '../audit.ts'
+import { UserError } from '../user-error.ts'
 import { datedFileName, withStore } from '../with-store.ts'
 import { languageOption } from './terminal-language.ts'
-import { UserError } from './user-error.ts'
 
 const texts = {
   en: {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
+import { UserError } from '../user-error.ts'
 import { readSecret } from './read-secret.ts'
-import { UserError } from './user-error.ts'
 
 export function configure(command: Command): void {
   command

@@ -34,8 +34,8 @@ async function start({ root, language }: { root: boolean; language: Language }):
 
   const [stopRedis, { startBot }, { startWorker }] = await Promise.all([
     provideRedis(),
-    import('../bot.ts'),
-    import('../worker.ts'),
+    import('../bot/bot.ts'),
+    import('../worker/worker.ts'),
   ])
 
   const [bot, worker] = await Promise.all([

@@ -7,7 +7,7 @@ export function configure(command: Command): void {
     .option('--root', "also run the jobs that need root's password, such as joining a cluster")
     .action(async ({ root = false }: { root?: boolean }) => {
       const settings = loadSettings(root ? 'root-worker' : 'worker')
-      const { startWorker } = await import('../worker.ts')
+      const { startWorker } = await import('../worker/worker.ts')
       runUntilSignal(await startWorker({ ...settings, root }))
     })
 }

@@ -4,7 +4,7 @@
  * without a journal, a change in Proxmox could be sent twice, and could not be put back.
  */
 import { join } from 'node:path'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
 import { steadyNow } from '../../core/time.ts'

@@ -1,5 +1,5 @@
 import { identity } from '../../config/people-kinds.ts'
-import { UserError } from '../cli/user-error.ts'
+import { UserError } from '../user-error.ts'
 import type { ChatAnswers } from './chat-answers.ts'
 import { askForPeople } from './colleagues.ts'
 import { type Platform, platforms, type SetupContext } from './context.ts'

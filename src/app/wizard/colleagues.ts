@@ -1,6 +1,6 @@
-import { parseChoice } from '../../core/parsing/values/choice.ts'
 import { type Role, roles } from '../../core/roles.ts'
-import { UserError } from '../cli/user-error.ts'
+import { parseChoice } from '../../core/values/choice.ts'
+import { UserError } from '../user-error.ts'
 import { adminQuestion, type ChatAnswers, type Colleague, type Named, readNameOrId } from './chat-answers.ts'
 import type { Platform, SetupContext } from './context.ts'
 import type { Say } from './texts.ts'

@@ -1,6 +1,6 @@
 import type { Language } from '../../core/language.ts'
 import { reason } from '../../features/doctor/say.ts'
-import { UserError } from '../cli/user-error.ts'
+import { UserError } from '../user-error.ts'
 import type { Dialog } from './dialog.ts'
 import type { Installation } from './installation.ts'
 import type { Say, TextName } from './texts.ts'

@@ -1,4 +1,4 @@
-import { UserError } from '../cli/user-error.ts'
+import { UserError } from '../user-error.ts'
 import type { Say } from './texts.ts'
 
 export interface Question {

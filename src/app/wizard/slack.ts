@@ -3,7 +3,7 @@ import { manifest, newAppLink } from '../../chat/slack/manifest.ts'
 import { lookAtTokens } from '../../chat/slack/scopes.ts'
 import { listCandidates, postText, type SlackWorkspace } from '../../chat/slack/setup.ts'
 import { Secret } from '../../core/secret.ts'
-import { UserError } from '../cli/user-error.ts'
+import { UserError } from '../user-error.ts'
 import {
   type ChatAnswers,
   channelQuestion,

@@ -1,6 +1,6 @@
 import type { Readable, Writable } from 'node:stream'
 import { confirm, intro, log, outro, password, select, text } from '@clack/prompts'
-import { UserError } from '../cli/user-error.ts'
+import { UserError } from '../user-error.ts'
 import type { Accept, Choice, Dialog, Question } from './dialog.ts'
 import type { Say } from './texts.ts'
 

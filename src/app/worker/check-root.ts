@@ -1,7 +1,7 @@
 import { type RootProblem, rootCheckTimeoutMs } from '../../cluster/nodes/root-access.ts'
 import { Refused } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'
-import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
+import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors/errors.ts'
 import type { RootAccess } from '../../proxmox/port.ts'
 
 /** Logs in on each node as a job would, and changes nothing. A node whose password a person will enter is left out. */

@@ -1,7 +1,7 @@
 import { checkExpiries } from '../../cluster/guests/expiry/expiry-check.ts'
 import { ExpiryStore } from '../../cluster/guests/expiry/expiry-store.ts'
-import type { DispatchServices } from '../../core/events.ts'
 import { repeat } from '../../core/repeat.ts'
+import type { DispatchServices } from '../../orders/events.ts'
 import type { Runtime } from '../runtime.ts'
 
 const checkEveryMs = 5000

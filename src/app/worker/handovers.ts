@@ -1,7 +1,7 @@
-import type { DispatchServices } from '../../core/events.ts'
 import { repeat } from '../../core/repeat.ts'
 import type { Post } from '../../features/incidents/cards/post-incident.ts'
 import { Handovers } from '../../features/recap/handovers.ts'
+import type { DispatchServices } from '../../orders/events.ts'
 import { openRecipients } from '../contacts.ts'
 import type { Runtime } from '../runtime.ts'
 

@@ -1,6 +1,5 @@
 /** The health work of a worker process: periodic checks, and briefs, which are scheduled health reports. */
 
-import type { DispatchServices } from '../../core/events.ts'
 import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
 import { capExpiry } from '../../engine/store/clock-steps.ts'
@@ -8,6 +7,7 @@ import { type Job, startQueueWorker, type Worker } from '../../engine/store/queu
 import { checkInBackground, requestPauseMs } from '../../features/health/background.ts'
 import { postBrief } from '../../features/health/brief.ts'
 import { briefId, briefQueue } from '../../features/health/health-store.ts'
+import type { DispatchServices } from '../../orders/events.ts'
 import { openIncidents } from '../incidents.ts'
 import type { Runtime } from '../runtime.ts'
 

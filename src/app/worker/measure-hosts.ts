@@ -1,10 +1,10 @@
 import { type NodeFacts, notMeasured } from '../../cluster/nodes/node-check.ts'
 import { readClocks, readNodes } from '../../cluster/nodes/node-facts.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { HostMeasurements } from '../../core/services.ts'
-import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
+import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors/errors.ts'
 import type { ProxmoxRoot, RootAccess } from '../../proxmox/port.ts'
 
 /** The bot waits 2.5 s for the answer. */

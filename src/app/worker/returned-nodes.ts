@@ -1,6 +1,6 @@
-import type { DispatchServices } from '../../core/events.ts'
 import { repeat } from '../../core/repeat.ts'
 import { offerStart } from '../../features/power/start/offer.ts'
+import type { DispatchServices } from '../../orders/events.ts'
 import type { Runtime } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'
 

@@ -1,7 +1,7 @@
 /** The bot has no root password, so it asks a root worker to measure hosts and to test logins. */
 import { answerHostMeasurements } from '../../cluster/nodes/host-looks.ts'
 import { answerRootChecks } from '../../cluster/nodes/root-access.ts'
-import type { DispatchServices } from '../../core/events.ts'
+import type { DispatchServices } from '../../orders/events.ts'
 import type { RootAccess } from '../../proxmox/port.ts'
 import type { openWriters } from '../clusters.ts'
 import type { Runtime } from '../runtime.ts'

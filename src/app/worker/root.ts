@@ -1,7 +1,7 @@
 import { findEntry, listOwnHosts, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import type { Config } from '../../config.ts'
 import { Refused } from '../../core/errors.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { Secret } from '../../core/secret.ts'
 import { createProxmoxRoot, type ProxmoxOptions } from '../../proxmox/client.ts'
 import { withClusterProof } from '../../proxmox/cluster-identity.ts'

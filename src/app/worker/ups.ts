@@ -1,4 +1,4 @@
-import type { Enqueue } from '../../core/orders/order.ts'
+import type { Enqueue } from '../../core/order.ts'
 import { repeat } from '../../core/repeat.ts'
 import { createReader } from '../../features/incidents/cards/incident-lines.ts'
 import { pagerClient } from '../../features/incidents/oncall/pagerduty.ts'

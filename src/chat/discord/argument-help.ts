@@ -1,15 +1,15 @@
-import { describeArg, findArg } from '../../core/args.ts'
 import type { Choice } from '../../core/cards/choices.ts'
-import { buildFormFields } from '../../core/cards/form.ts'
-import type { Catalogue, Entry } from '../../core/catalogue.ts'
 import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
-import { type Addressing, chooseCluster, takesCommands } from '../../core/orders/choose-cluster.ts'
-import { limitToPools, rightsFor } from '../../core/orders/rights.ts'
-import { takesAt } from '../../core/parsing/at-argument.ts'
-import { completeTime, completeValue, type OwnLists } from '../../core/parsing/completion-values.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { holds, type Identity } from '../../core/roles.ts'
+import { describeArg, findArg } from '../../core/values/args.ts'
+import { type Addressing, chooseCluster, takesCommands } from '../../orders/choose-cluster.ts'
+import { buildFormFields } from '../../orders/form.ts'
+import { limitToPools, rightsFor } from '../../orders/rights.ts'
+import { takesAt } from '../../syntax/at-argument.ts'
+import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
+import { completeTime, completeValue, type OwnLists } from '../../syntax/completion-values.ts'
 
 interface Options extends Addressing, OwnLists {
   catalogue: Catalogue

@@ -1,9 +1,9 @@
 /** Takes the clicks on buttons and the submitted forms that Discord delivers. */
 import { type ButtonInteraction, MessageFlags, type ModalSubmitInteraction } from 'discord.js'
-import type { Click } from '../../core/events.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
 import { spoken } from '../../core/language.ts'
 import { type FormField, readButtonId } from '../../core/message.ts'
+import { bestEffort } from '../../core/observed.ts'
+import type { Click } from '../../orders/events.ts'
 import { say } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { lineForm } from './commands.ts'

@@ -1,7 +1,7 @@
 /** Takes Discord's slash commands, and completes their options while people type. */
 import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'discord.js'
-import { bestEffort } from '../../core/evidence/observed.ts'
-import { listMissingArguments } from '../../core/parsing/parse.ts'
+import { bestEffort } from '../../core/observed.ts'
+import { listMissingArguments } from '../../syntax/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { acknowledgeAndStore, askerOf, eventOf, isAnswered, lookUpMs, typedLineOf } from './interaction.ts'
 import { formatLine, freeText, pathOf } from './line.ts'

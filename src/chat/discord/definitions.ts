@@ -7,11 +7,11 @@ import {
   type RESTPostAPIChatInputApplicationCommandsJSONBody,
 } from 'discord.js'
 import type { z } from 'zod'
-import { type ArgFacts, describeArg } from '../../core/args.ts'
-import type { Catalogue, Entry } from '../../core/catalogue.ts'
 import type { Language } from '../../core/language.ts'
-import { isCompleted } from '../../core/parsing/completion-values.ts'
-import { longestTime } from '../../core/parsing/values/later-time.ts'
+import { type ArgFacts, describeArg } from '../../core/values/args.ts'
+import { longestTime } from '../../core/values/later-time.ts'
+import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
+import { isCompleted } from '../../syntax/completion-values.ts'
 import {
   groupByWord,
   hasAtOption,

@@ -1,7 +1,7 @@
 /** Connects the bot to Discord: its gateway for commands and clicks, and its REST API for cards and roles. */
 import { Client, Events, GatewayIntentBits, Options, type RESTOptions, Status } from 'discord.js'
-import type { Catalogue } from '../../core/catalogue.ts'
 import type { Secret } from '../../core/secret.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { DeliveryErrors, FindRequester, Log, LookOf } from '../cards.ts'
 import { DiscordCarrier } from './carrier.ts'
 import { definitions, freeTextDefinition } from './definitions.ts'

@@ -5,7 +5,7 @@ import {
   MessageFlags,
   type ModalSubmitInteraction,
 } from 'discord.js'
-import type { TypedLine } from '../../core/events.ts'
+import type { TypedLine } from '../../orders/events.ts'
 import { say } from '../texts.ts'
 import { Code, isCode } from './errors.ts'
 import type { OpenInteraction } from './interaction-tokens.ts'

@@ -1,8 +1,8 @@
 /** Distributes Quorum's commands and their arguments over Discord's slash commands, within Discord's limits. */
 import type { z } from 'zod'
-import { describeArg } from '../../core/args.ts'
-import type { Catalogue, Entry } from '../../core/catalogue.ts'
-import { takesAt } from '../../core/parsing/at-argument.ts'
+import { describeArg } from '../../core/values/args.ts'
+import { takesAt } from '../../syntax/at-argument.ts'
+import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 
 /** Discord's limit for the subcommands of a command, and for the options of a subcommand. */
 const maxOptions = 25

@@ -1,7 +1,7 @@
 import { Hono } from 'hono'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { hostOf, isLoopback } from '../../config/address.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 
 const pingTimeoutMs = 1000
 

@@ -1,6 +1,6 @@
 import type { App, BlockAction } from '@slack/bolt'
-import type { Click } from '../../core/events.ts'
 import { readButtonId } from '../../core/message.ts'
+import type { Click } from '../../orders/events.ts'
 import { say } from '../texts.ts'
 import { openDialog } from './dialogs.ts'
 import type { ListenPorts } from './listen.ts'

@@ -1,6 +1,6 @@
 import { pushTitleOf } from '../../core/cards/push.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
 import { iconOf, type Message } from '../../core/message.ts'
+import { bestEffort } from '../../core/observed.ts'
 import {
   type DeliveryErrors,
   type FindRequester,

@@ -1,6 +1,6 @@
 import type { App, webApi } from '@slack/bolt'
-import type { Forms, OpenForm } from '../../core/cards/forms.ts'
-import type { Click, TypedLine } from '../../core/events.ts'
+import type { Forms, OpenForm } from '../../dialog/cards/forms.ts'
+import type { Click, TypedLine } from '../../orders/events.ts'
 import type { Log } from '../cards.ts'
 import { say } from '../texts.ts'
 import { listenToButtons } from './buttons.ts'

@@ -1,5 +1,5 @@
 import type { webApi } from '@slack/bolt'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { Identity, Membership } from '../../core/roles.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { withTimeLimit } from '../time-limit.ts'

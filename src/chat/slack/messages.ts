@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { App } from '@slack/bolt'
 import type { MessageEvent } from '@slack/types'
-import type { TypedLine } from '../../core/events.ts'
+import type { TypedLine } from '../../orders/events.ts'
 import { say } from '../texts.ts'
 import type { ListenPorts } from './listen.ts'
 import { identityOf, targetOf, threadKey } from './place.ts'

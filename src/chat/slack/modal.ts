@@ -9,9 +9,9 @@ import type {
   RadioButtons,
   StaticSelect,
 } from '@slack/types'
-import type { OpenForm } from '../../core/cards/forms.ts'
 import { fill } from '../../core/language.ts'
 import type { FormField } from '../../core/message.ts'
+import type { OpenForm } from '../../dialog/cards/forms.ts'
 import { say } from '../texts.ts'
 import { section } from './budget.ts'
 import { cutEscaped, plainText } from './texts.ts'

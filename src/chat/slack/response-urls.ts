@@ -1,4 +1,4 @@
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { Rendered } from './render.ts'
 
 /** Slack's limits: five answers within 30 minutes. */

@@ -1,10 +1,10 @@
 /** Asks Slack whether it accepts what Quorum draws. `blocks.validate` needs no scope and posts nothing. */
 import { webApi } from '@slack/bolt'
-import type { OpenForm } from '../../core/cards/forms.ts'
 import type { Message } from '../../core/message.ts'
 import type { Secret } from '../../core/secret.ts'
 import { tableOf } from '../../core/table.ts'
 import { moment } from '../../core/time.ts'
+import type { OpenForm } from '../../dialog/cards/forms.ts'
 import { clientOptions } from './clients.ts'
 import { homeView } from './home.ts'
 import { modal } from './modal.ts'

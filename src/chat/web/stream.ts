@@ -1,7 +1,7 @@
 import type { Hono } from 'hono'
 import { streamSSE } from 'hono/streaming'
-import { bestEffort } from '../../core/evidence/observed.ts'
 import type { ListedMessage } from '../../core/message.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { ApiFault } from './api-fault.ts'
 import { readQuery, requests } from './requests.ts'
 import { requireSession, type SessionPorts, type Signed } from './session.ts'

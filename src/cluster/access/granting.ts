@@ -1,5 +1,5 @@
+import { closestMatches } from '../../core/closest-matches.ts'
 import { Refused } from '../../core/errors.ts'
-import { closestMatches } from '../../core/parsing/closest-matches.ts'
 import type { ProxmoxAccessPort } from '../../core/ports.ts'
 import type { AccessRole, AclEntry, Proxmox, ProxmoxUser } from '../../proxmox/port.ts'
 

@@ -1,8 +1,9 @@
 /** Finds the privileges that an activity needs, and the smallest Proxmox role that has them. */
-import type { Catalogue } from '../../core/catalogue.ts'
+
 import { Refused } from '../../core/errors.ts'
 import { type Need, needsOf, privilegesByPath } from '../../core/needs.ts'
 import type { AccessRole } from '../../proxmox/port.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
 
 const configParts = ['CDROM', 'CPU', 'Cloudinit', 'Disk', 'HWType', 'Memory', 'Network', 'Options']
 

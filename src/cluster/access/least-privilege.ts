@@ -1,6 +1,7 @@
 /** Generates the `pveum` lines and the manual page that give Quorum only the privileges that its commands need. */
-import type { Catalogue } from '../../core/catalogue.ts'
+
 import { everyPrivilege, needsOf, privilegesByPath } from '../../core/needs.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
 import { addLogRoleLine, logRole } from './log-access.ts'
 
 /** The newest major version of Proxmox VE. */

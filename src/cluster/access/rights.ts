@@ -1,4 +1,4 @@
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { AccessRole, AclEntry, Proxmox } from '../../proxmox/port.ts'
 import { findTokenExpiry, type TokenExpiry } from './token-faults.ts'
 

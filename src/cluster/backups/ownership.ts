@@ -1,7 +1,7 @@
 /** Tells the backups of a guest from those of a deleted guest that had its VMID. See docs/guide/backups.md, "Reused VMIDs". */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
 import { isSameGuestSince, readVmidEvents, type VmidEvent } from '../../core/guests/guest-history.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest, GuestConfig, Resources } from '../../proxmox/port.ts'
 import { parseOptions } from '../guests/config/grammar.ts'

@@ -1,11 +1,11 @@
 /** What `backup restore` and `backup verify` find out before anything is restored. */
 import type { z } from 'zod'
-import { arg } from '../../core/args.ts'
 import { Refused } from '../../core/errors.ts'
 import { findNode, readResources, seenNow } from '../../core/guests/find.ts'
 import { fill } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
+import { arg } from '../../core/values/args.ts'
 import type { Guest, GuestConfig, Resources, StorageOnNode } from '../../proxmox/port.ts'
 import { parseConfig } from '../guests/config/parse.ts'
 import {

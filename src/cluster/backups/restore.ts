@@ -10,7 +10,7 @@ import { parseConfig } from '../guests/config/parse.ts'
 import { createGuest, nextVmid } from '../guests/create/create-guest.ts'
 import { nameKey } from '../guests/guest.ts'
 import { createNeeds } from '../guests/guest-job.ts'
-import { logInAsRoot, readRootPassword } from '../nodes/root-login.ts'
+import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
 import { backupId, backupNeeds } from './backups.ts'
 
 /** What to restore, and where. */

@@ -3,12 +3,12 @@
  * so a job stores whether it found it set, and removes only its own. Jobs that use it hold the lock `ha`, so they never overlap.
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { bestEffort, observe } from '../../core/evidence/observed.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Need } from '../../core/needs.ts'
+import { bestEffort, observe } from '../../core/observed.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { Leftover, Outcome, Results, RunContext, WorkerWords } from '../../core/worker.ts'
-import { readPresence } from '../nodes/node-presence.ts'
+import { readPresence } from '../hosts/node-presence.ts'
 import { buildFlagChange } from './flags.ts'
 import { readCeph } from './read.ts'
 import { describeRedundancy, judgeRedundancy } from './redundancy.ts'

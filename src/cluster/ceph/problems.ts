@@ -1,6 +1,6 @@
-import { quote } from '../../core/evidence/observed.ts'
 import { fill, type Language } from '../../core/language.ts'
 import type { Field, State } from '../../core/message.ts'
+import { quote } from '../../core/observed.ts'
 import type { CephCheck, CephStatus } from '../../proxmox/replies/ceph-status.ts'
 import type { CephReading } from './read.ts'
 import { findUnfamiliarPgState, judgeRedundancy } from './redundancy.ts'

@@ -1,6 +1,6 @@
 /** Finds out whether the cluster has its own Ceph, and which node can answer questions about it. */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { PveError } from '../../proxmox/errors.ts'
+import { PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions, Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import type { CephState, CephStatus } from '../../proxmox/replies/ceph-status.ts'
 

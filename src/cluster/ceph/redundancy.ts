@@ -1,6 +1,6 @@
-import { formatSize } from '../../core/args.ts'
 import { fill, type Language } from '../../core/language.ts'
 import { formatDuration } from '../../core/time.ts'
+import { formatSize } from '../../core/values/args.ts'
 import type { CephStatus } from '../../proxmox/replies/ceph-status.ts'
 import { statusTexts } from './status/texts.ts'
 

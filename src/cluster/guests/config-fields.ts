@@ -1,8 +1,8 @@
 /** A guest's configuration as fields of the card of `vm show`. Their texts are those of the command. */
 
-import { formatSize, MiB } from '../../core/args.ts'
 import { type Field, optionalField } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
+import { formatSize, MiB } from '../../core/values/args.ts'
 import type { Drive } from './config/drives.ts'
 import type { Nic } from './config/nics.ts'
 import { parseConfig } from './config/parse.ts'

@@ -1,12 +1,12 @@
 /** Describes the state and the load of a guest for tables and cards. A tone is the colour of a value. */
 
-import { formatSize } from '../../core/args.ts'
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
 import { type GuestCondition, type GuestFacts, isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import type { Tone } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
 import type { Cell } from '../../core/table.ts'
+import { formatSize } from '../../core/values/args.ts'
 import type { Guest } from '../../proxmox/port.ts'
 
 const conditionTones: Record<GuestCondition, Tone> = {

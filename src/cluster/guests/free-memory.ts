@@ -5,8 +5,9 @@
  * used and have room for 48 more. Whatever places a guest therefore first takes the cache off the nodes' used memory. Its size
  * is reported from Proxmox VE 9; a cache of unknown size stays counted as used.
  */
-import { observe } from '../../core/evidence/observed.ts'
+
 import { seenNow } from '../../core/guests/find.ts'
+import { observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Node, Proxmox, Resources } from '../../proxmox/port.ts'
 

@@ -1,7 +1,7 @@
 /** Reads guests whose node has just booted or failed, with a few requests for each node. */
 import { type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
-import { observe } from '../../core/evidence/observed.ts'
+import { observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest, Proxmox, Task } from '../../proxmox/port.ts'
 

@@ -1,8 +1,8 @@
 import { Refused } from '../../core/errors.ts'
 import { type HaVerdict, isFamiliarHaState, judgeHa } from '../../core/evidence/ha-protection.ts'
 import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
-import { observe, type Reason, unobserved } from '../../core/evidence/observed.ts'
 import { findGuest, readResources } from '../../core/guests/find.ts'
+import { observe, type Reason, unobserved } from '../../core/observed.ts'
 import type {
   Guest,
   HaEntry,

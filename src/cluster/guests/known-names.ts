@@ -1,4 +1,4 @@
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { Services } from '../../core/services.ts'
 import type { Guest } from '../../proxmox/port.ts'
 import { isUnnamed } from './guest.ts'

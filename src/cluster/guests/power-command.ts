@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import { arg } from '../../core/args.ts'
 import {
   type Aliases,
   type Command,
@@ -18,6 +17,7 @@ import type { Field } from '../../core/message.ts'
 import { optionalField } from '../../core/message.ts'
 import { reads } from '../../core/needs.ts'
 import { formatDuration } from '../../core/time.ts'
+import { arg } from '../../core/values/args.ts'
 import type { JobRequest, Worker } from '../../core/worker.ts'
 import { describeStatus } from './describe-guest.ts'
 import {

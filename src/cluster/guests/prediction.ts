@@ -1,14 +1,14 @@
-import { observe, type Reason } from '../../core/evidence/observed.ts'
 import { fill, type Values } from '../../core/language.ts'
+import { observe, type Reason } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Words } from '../../core/ports.ts'
 import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox } from '../../proxmox/port.ts'
 import { describeUnread } from '../ha/prediction/outlook.ts'
-import { readStartFacts, type StartFacts } from '../ha/prediction/start-facts.ts'
-import type { Voters } from '../ha/quorum.ts'
-import { readVotersOf } from '../ha/voters.ts'
+import type { Voters } from '../hosts/quorum.ts'
+import { readVotersOf } from '../hosts/voters.ts'
 import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
 import { type HaSite, readHa, sidOf } from './ha-state.ts'
+import { readStartFacts, type StartFacts } from './start-facts.ts'
 
 /** What a prediction needs to know of a cluster. */
 export interface SiteFacts extends StartFacts {

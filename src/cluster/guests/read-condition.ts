@@ -5,8 +5,8 @@
  * guest is asked for QEMU's own state, and its node for the newest start task: a QEMU that hangs on its disk calls itself running.
  */
 import { type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
-import { describeReason, type Observed, observe } from '../../core/evidence/observed.ts'
 import { type Bilingual, fill } from '../../core/language.ts'
+import { describeReason, type Observed, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { RunContext } from '../../core/worker.ts'
 import type { GuestRef, Proxmox } from '../../proxmox/port.ts'

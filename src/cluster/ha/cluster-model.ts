@@ -1,23 +1,23 @@
 import { type HaVerdict, type LrmVerdict, type Protection, protectionOf } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
-import type { Reason } from '../../core/evidence/observed.ts'
+import type { Reason } from '../../core/observed.ts'
 import type { ShutdownPolicy } from '../../proxmox/port.ts'
 import { parseConfig, storagesInUse } from '../guests/config/parse.ts'
 import { withoutZfsCaches } from '../guests/free-memory.ts'
 import { hasAgent } from '../guests/guest.ts'
 import { disarmedState, type HaSite, judgeSite, sidOf } from '../guests/ha-state.ts'
 import type { SiteFacts } from '../guests/prediction.ts'
-import { type Affinities, toAffinities } from './affinity.ts'
+import { type Intake, judgeIntake } from '../guests/receiving-nodes.ts'
 import {
   blockersAfterCopy,
   findOfflineOnlyDevices,
   findStartBlockers,
   replicasOf,
   type StartBlocker,
-} from './prediction/start-blockers.ts'
-import type { Replica } from './prediction/start-facts.ts'
-import type { Qdevice, Voters } from './quorum.ts'
-import { type Intake, judgeIntake } from './receiving-nodes.ts'
+} from '../guests/start-blockers.ts'
+import type { Replica } from '../guests/start-facts.ts'
+import type { Qdevice, Voters } from '../hosts/quorum.ts'
+import { type Affinities, toAffinities } from './affinity.ts'
 
 /** A guest and what limits the nodes it can run on. */
 export interface ModelGuest {

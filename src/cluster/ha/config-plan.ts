@@ -2,12 +2,12 @@ import type { RunPlan } from '../../core/command.ts'
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
 import { type HaSite, haDecidedOn, refuseFirst, sidOf, someNode } from '../guests/ha-state.ts'
+import { receivingNodes } from '../guests/receiving-nodes.ts'
 import { type Affinities, toAffinities } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
 import { listClicks } from './clicks.ts'
 import { conflictsWith, findConflicts } from './conflicts.ts'
 import { describeChanges, shellCommand } from './describe-changes.ts'
-import { receivingNodes } from './receiving-nodes.ts'
 import { findFailbackTarget } from './selection.ts'
 
 type SharedPlan = Pick<RunPlan, 'node' | 'shows' | 'warnings' | 'explain' | 'state' | 'risk'>

@@ -1,7 +1,7 @@
 /** Words the faults of HA that Proxmox's list of states does not show, for the cards that sum up a cluster or a node. */
 import { type HaGap, type HaVerdict, hasGap, listDeadLrmNodes } from '../../core/evidence/ha-protection.ts'
-import { describeReason, type Reason } from '../../core/evidence/observed.ts'
 import { type Bilingual, fill, type Language, type Values } from '../../core/language.ts'
+import { describeReason, type Reason } from '../../core/observed.ts'
 
 export interface HaFault {
   /** A part of a title. */

@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import { arg } from '../../core/args.ts'
 import {
   type Aliases,
   type Command,
@@ -14,6 +13,7 @@ import { findNode } from '../../core/guests/find.ts'
 import { type Bilingual, fill } from '../../core/language.ts'
 import { reads } from '../../core/needs.ts'
 import type { ProxmoxPort, Words } from '../../core/ports.ts'
+import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import {
   disarmedState,
@@ -24,9 +24,9 @@ import {
   sidOf,
   vmidOfSid,
 } from '../guests/ha-state.ts'
-import { findObstacles, readMigrationFacts } from '../guests/migration.ts'
+import { judgeIntake, receivingNodes } from '../guests/receiving-nodes.ts'
 import { effectsOfMove, findNodeAffinity, type MoveEffects, preferredNodes, toAffinities } from './affinity.ts'
-import { judgeIntake, receivingNodes } from './receiving-nodes.ts'
+import { findObstacles, readMigrationFacts } from './migration.ts'
 
 interface MovePayload {
   sid: string

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { arg } from '../../core/args.ts'
 import { type Aliases, type Command, defineCommand, type Example, type Phrases, run } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
 import type { Bilingual } from '../../core/language.ts'
 import { reads } from '../../core/needs.ts'
+import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import {
   guestsNamed,

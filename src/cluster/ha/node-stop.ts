@@ -7,10 +7,10 @@ import type { Language } from '../../core/language.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
 import { type CephLoss, isSafeLoss, readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
 import { readSite, type SiteFacts } from '../guests/prediction.ts'
+import type { Voters } from '../hosts/quorum.ts'
 import { type ClusterModel, modelCluster, votersOf } from './cluster-model.ts'
 import { type Impact, type LossKind, type Prediction, predictNodeLoss } from './prediction/impact.ts'
 import { predictQuorum } from './prediction/quorum-outcome.ts'
-import type { Voters } from './quorum.ts'
 
 /**
  * - `only-node`: there is no other node, so there is no quorum or redundancy to keep.

@@ -1,7 +1,7 @@
-import type { Qdevice } from '../ha/quorum.ts'
-import { networkOf } from './network/ipv4.ts'
-import { type AptSources, findStandardUri, judgeRepositories } from './packages/repositories.ts'
-import { classifySmartHealth } from './smart.ts'
+import { networkOf } from '../hosts/ipv4.ts'
+import { type AptSources, findStandardUri, judgeRepositories } from '../hosts/packages/repositories.ts'
+import type { Qdevice } from '../hosts/quorum.ts'
+import { classifySmartHealth } from '../hosts/smart.ts'
 
 /**
  * Checks nodes against the minimum and recommended requirements of Proxmox VE. Each topic has one function in `checks`;

@@ -1,10 +1,10 @@
 /** Reads the hardware, network, repositories and clocks of the nodes, for `node check`. */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
 import { seenNow } from '../../core/guests/find.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { present } from '../../proxmox/replies/parse.ts'
-import { parseQdevice } from '../ha/quorum.ts'
+import { parseQdevice } from '../hosts/quorum.ts'
 import type { ClusterFacts } from './node-check.ts'
 
 /** Storage types that need memory on the node. */

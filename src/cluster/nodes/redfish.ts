@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { Client } from 'undici'
 import { z } from 'zod'
 import type { Secret } from '../../core/secret.ts'
-import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
+import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors/errors.ts'
 import { trustingConnector } from '../../proxmox/http/tls.ts'
 import { deviceTimeoutMs, errorOfStatus, type PowerDevice, PowerDeviceError, type PowerState } from './power-device.ts'
 

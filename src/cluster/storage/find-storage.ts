@@ -1,5 +1,5 @@
+import { closestMatches } from '../../core/closest-matches.ts'
 import { Refused } from '../../core/errors.ts'
-import { closestMatches } from '../../core/parsing/closest-matches.ts'
 import type { Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import { hasSameData, listDifferences } from './storage-compare.ts'
 import type { StorageParams } from './storage-params.ts'

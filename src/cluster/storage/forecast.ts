@@ -1,6 +1,6 @@
-import { formatSize } from '../../core/args.ts'
 import { fill, type Locale } from '../../core/language.ts'
 import { formatDay } from '../../core/time.ts'
+import { formatSize } from '../../core/values/args.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
 import type { StorageSample } from '../../proxmox/replies/storage.ts'
 

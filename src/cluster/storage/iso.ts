@@ -1,5 +1,5 @@
+import { closestMatches } from '../../core/closest-matches.ts'
 import { Refused } from '../../core/errors.ts'
-import { closestMatches } from '../../core/parsing/closest-matches.ts'
 import type { Proxmox, StorageOnNode } from '../../proxmox/port.ts'
 import { driversAmong } from '../guests/create/presets.ts'
 import { isSameStorage, readVolumes } from './volumes.ts'

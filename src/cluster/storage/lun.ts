@@ -1,5 +1,5 @@
-import { formatSize } from '../../core/args.ts'
 import { Refused } from '../../core/errors.ts'
+import { formatSize } from '../../core/values/args.ts'
 import type { Proxmox, Volume, VolumeGroup } from '../../proxmox/port.ts'
 
 /** A LUN, and what is known about its contents. */

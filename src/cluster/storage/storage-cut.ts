@@ -1,8 +1,8 @@
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
+import { isOnLunOf } from '../guests/storage-users.ts'
 import { listNamesWithSameData } from './storage-compare.ts'
 import { readState } from './storage-reach.ts'
-import { isOnLunOf } from './storage-users.ts'
 
 /** A storage that a node loses in a drill, with its state before. */
 export interface StorageCut {

@@ -1,11 +1,11 @@
 /** Checks which nodes can use a storage, and describes the result for a chat message. */
 
-import { formatSize } from '../../core/args.ts'
 import { percentOf } from '../../core/cards/marks.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { fill } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
+import { formatSize } from '../../core/values/args.ts'
 import type { RunContext, WorkerWords } from '../../core/worker.ts'
 import type { Node, Proxmox, StorageConfig, StorageState } from '../../proxmox/port.ts'
 import { readStorage } from './find-storage.ts'

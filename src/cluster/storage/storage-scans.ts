@@ -1,5 +1,5 @@
 import { Refused } from '../../core/errors.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxWriter, Scan } from '../../proxmox/port.ts'
 import type { StorageParams } from './storage-params.ts'
 

@@ -1,7 +1,7 @@
-import type { ArgFacts } from '../args.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
-import { bestEffort } from '../evidence/observed.ts'
+import { bestEffort } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
+import type { ArgFacts } from '../values/args.ts'
 
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 

@@ -1,9 +1,10 @@
 /** Table cells and fields that many cards show in the same way: usage, states and times. */
-import { formatSize } from '../args.ts'
+
 import type { Locale } from '../language.ts'
 import type { Field, Message, Tone } from '../message.ts'
 import type { Cell } from '../table.ts'
 import { formatDay, type MomentStyle, moment } from '../time.ts'
+import { formatSize } from '../values/args.ts'
 import type { JobView } from '../worker.ts'
 
 /** From this percent of usage on, a storage is called nearly full. */

@@ -1,6 +1,6 @@
 import type { Language } from '../language.ts'
 import type { Message, Target } from '../message.ts'
-import type { Order } from '../orders/order.ts'
+import type { Order } from '../order.ts'
 import type { Identity } from '../roles.ts'
 
 /** One message in a chat, which is edited whenever its state changes. */

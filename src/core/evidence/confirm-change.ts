@@ -3,8 +3,8 @@
  * is in place.
  */
 import type { Refused } from '../errors.ts'
+import { type Observed, observe } from '../observed.ts'
 import type { RunContext } from '../worker.ts'
-import { type Observed, observe } from './observed.ts'
 
 /** Another node may answer the read, and gets the cluster's files a moment later. */
 const showsWithinMs = 3000

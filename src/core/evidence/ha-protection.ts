@@ -5,7 +5,7 @@
  * (LRM) of each node must carry that out, and HA must be armed. When they end, Proxmox goes on listing their last states, and
  * only a word in a text tells: `pve2 (old timestamp - dead?, Sun Nov 22 21:18:12 2026)`.
  */
-import { type Reason, unobserved } from './observed.ts'
+import { type Reason, unobserved } from '../observed.ts'
 
 /** An entry of the HA status fits as it is. */
 interface Entry {

@@ -10,8 +10,8 @@ import type { Command, Plan } from '../command.ts'
 import { type Bilingual, fill, type Language } from '../language.ts'
 import type { Field } from '../message.ts'
 import { reads } from '../needs.ts'
+import { describeReason, type Observed, observe, type Reason } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
-import { describeReason, type Observed, observe, type Reason } from './observed.ts'
 
 type Permissions = Awaited<ReturnType<ProxmoxPort['permissions']>>
 type List = 'guests' | 'storages'

@@ -1,7 +1,7 @@
 import { markOpenStarts } from '../evidence/guest-condition.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
-import { observe } from '../evidence/observed.ts'
 import { hasFailed } from '../evidence/task-exit.ts'
+import { observe } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import { readFromNodes } from './find.ts'
 

@@ -1,8 +1,8 @@
+import { closestMatches } from '../closest-matches.ts'
 import { Refused } from '../errors.ts'
 import { isUp, listUpNodes } from '../evidence/node-liveness.ts'
-import { bestEffort } from '../evidence/observed.ts'
+import { bestEffort } from '../observed.ts'
 import { requestEach } from '../parallel.ts'
-import { closestMatches } from '../parsing/closest-matches.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>

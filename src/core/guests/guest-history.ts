@@ -3,8 +3,8 @@
  * guests are told apart by the tasks that deleted, created and restored them. All times are seconds on the cluster's clock.
  */
 import { hasLeftCluster, isUp } from '../evidence/node-liveness.ts'
-import { bestEffort } from '../evidence/observed.ts'
 import { hasSucceeded } from '../evidence/task-exit.ts'
+import { bestEffort } from '../observed.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
 

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { type FileHandle, link, mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import type { Head } from '../../core/audit.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { readEntries, type TrailEntry, writeEntries } from './archive-file.ts'
 import { type Chain, headOf } from './chain.ts'
 

@@ -1,4 +1,4 @@
-import type { Catalogue } from '../../core/catalogue.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { JobService } from './job-service.ts'
 import type { Locks } from './locks.ts'
 import { type JobRecord, lockRankOf, type Runs } from './runs.ts'

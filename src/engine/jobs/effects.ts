@@ -1,9 +1,9 @@
 // An effect is one request by which a job changes Proxmox. Its intent is the stored note that it is about to be sent.
 import type { AuditEntry } from '../../core/audit.ts'
 import { LostJob, Refused, Unavailable } from '../../core/errors.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { ChangeEffect, TaskEffect } from '../../core/worker.ts'
-import { PveError } from '../../proxmox/errors.ts'
+import { PveError } from '../../proxmox/errors/errors.ts'
 import { withSendCheck } from '../../proxmox/http/send-check.ts'
 import { takeover } from '../store/queues.ts'
 import { findOwnTask, hostSlackSeconds } from './find-own-task.ts'

@@ -1,6 +1,6 @@
 /** After a crash or a lost answer, a job has no UPID for a request that it may have sent. The node's list of tasks tells. */
-import { bestEffort } from '../../core/evidence/observed.ts'
-import { noNode } from '../../core/orders/order.ts'
+import { bestEffort } from '../../core/observed.ts'
+import { noNode } from '../../core/order.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { TaskEffect } from '../../core/worker.ts'
 import type { RunOptions } from './run-options.ts'

@@ -1,6 +1,6 @@
 import { LostJob } from '../../core/errors.ts'
-import { notifyOfResult } from '../../core/orders/notify.ts'
 import type { Identity } from '../../core/roles.ts'
+import { notifyOfResult } from '../../orders/notify.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { buildJobCard, buildJobView } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'

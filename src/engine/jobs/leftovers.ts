@@ -7,10 +7,10 @@
  *     Perhaps done, result unknown: Apply it (pve2)
  */
 import { Unavailable } from '../../core/errors.ts'
-import { observe, quote, reasonTexts } from '../../core/evidence/observed.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { fill } from '../../core/language.ts'
-import { jobIdOf } from '../../core/orders/order.ts'
+import { observe, quote, reasonTexts } from '../../core/observed.ts'
+import { jobIdOf } from '../../core/order.ts'
 import type { Words } from '../../core/ports.ts'
 import { inRound, type Leftover, type RunContext, type WorkerWords } from '../../core/worker.ts'
 import { isJournalComplete, listWrites, type Write } from './journal.ts'

@@ -1,7 +1,7 @@
 /** Stores orders, which are commands that a person has typed, while they wait for a confirmation or an approval. */
 
 import type { AuditEntry } from '../../core/audit.ts'
-import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../../core/orders/order.ts'
+import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../../core/order.ts'
 import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'

@@ -1,7 +1,7 @@
 /** Plans a job again before its first change. One that is continued after a crash keeps the plan that it has. */
-import type { RunHistory } from '../../core/orders/due.ts'
-import type { Replanned } from '../../core/orders/replan.ts'
-import { isLate } from '../../core/orders/schedule.ts'
+import type { RunHistory } from '../../orders/due.ts'
+import type { Replanned } from '../../orders/replan.ts'
+import { isLate } from '../../orders/schedule.ts'
 import type { JobEvent } from './job-state.ts'
 import type { Run } from './run.ts'
 import type { RunPorts } from './run-options.ts'

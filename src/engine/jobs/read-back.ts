@@ -1,10 +1,10 @@
 /** A job ends by reading its result back from the cluster. This decides what becomes of the job when that read fails. */
 import { Unavailable } from '../../core/errors.ts'
-import { describeReason, unobservedAfter } from '../../core/evidence/observed.ts'
 import { fill, type Language } from '../../core/language.ts'
+import { describeReason, unobservedAfter } from '../../core/observed.ts'
 import type { Words } from '../../core/ports.ts'
 import type { Outcome, WorkerWords } from '../../core/worker.ts'
-import { PveError, TruncatedReply, Unreachable } from '../../proxmox/errors.ts'
+import { PveError, TruncatedReply, Unreachable } from '../../proxmox/errors/errors.ts'
 import { attemptsAllowed } from './job-state.ts'
 import { listWrites } from './journal.ts'
 import type { RunOptions } from './run-options.ts'

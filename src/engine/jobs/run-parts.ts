@@ -1,9 +1,8 @@
 import { Refused, type Unavailable } from '../../core/errors.ts'
-import type { Unobserved } from '../../core/evidence/observed.ts'
 import { fill } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
+import type { Unobserved } from '../../core/observed.ts'
 import { mapParallel } from '../../core/parallel.ts'
-import { toMessageError } from '../../core/refusal.ts'
 import {
   type JobRequest,
   type Outcome,
@@ -13,6 +12,7 @@ import {
   type WorkerWords,
 } from '../../core/worker.ts'
 import { withSharedResources } from '../../proxmox/cache.ts'
+import { toMessageError } from '../../syntax/refusal.ts'
 import { markUnverified } from './read-back.ts'
 import type { RunCard } from './run-card.ts'
 import type { RunPorts } from './run-options.ts'

@@ -1,12 +1,10 @@
 import type { AuditEntry } from '../../core/audit.ts'
 import { Cancelled, type LostJob, Refused } from '../../core/errors.ts'
-import type { Unobserved } from '../../core/evidence/observed.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
 import { dateButtons, requireSameGuests } from '../../core/guests/guest-identity.ts'
-import { guestsOfJob } from '../../core/guests/order-guests.ts'
 import { fill, type Values } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import type { PlannedJob } from '../../core/orders/replan.ts'
+import type { Unobserved } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Secret } from '../../core/secret.ts'
@@ -22,6 +20,8 @@ import {
   type TaskEnd,
   type WorkerWords,
 } from '../../core/worker.ts'
+import { guestsOfJob } from '../../orders/order-guests.ts'
+import type { PlannedJob } from '../../orders/replan.ts'
 import { askForSecret } from './ask-secret.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
 import { describeLeftovers, describeUnknownLeftovers } from './leftovers.ts'

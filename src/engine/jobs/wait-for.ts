@@ -1,7 +1,7 @@
 import { Unavailable } from '../../core/errors.ts'
 import { pause } from '../../core/pause.ts'
 import { steadyNow } from '../../core/time.ts'
-import { PveError, TruncatedReply } from '../../proxmox/errors.ts'
+import { PveError, TruncatedReply } from '../../proxmox/errors/errors.ts'
 
 /**
  * Reads the cluster every `everyMs` until `read` returns a value, for at most `withinMs`. A failed read means "not yet", because

@@ -1,5 +1,5 @@
-import { bestEffort } from '../../core/evidence/observed.ts'
 import type { ListedMessage, Message } from '../../core/message.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { lossKey, lossTimeLua } from '../store/data-loss.ts'
 import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'

@@ -1,6 +1,6 @@
 import type { WriteAudit } from '../../core/audit.ts'
-import type { Click, TypedLine } from '../../core/events.ts'
 import { replaceMomentMarks } from '../../core/time.ts'
+import type { Click, TypedLine } from '../../orders/events.ts'
 import { openQueue, type Queue, repeatAfterReconnect, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'

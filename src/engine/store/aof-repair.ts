@@ -8,7 +8,7 @@
 import { existsSync } from 'node:fs'
 import { open, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { type AofState, scanAof } from './aof-scan.ts'
 

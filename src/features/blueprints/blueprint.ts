@@ -4,7 +4,7 @@ import type { z } from 'zod'
 import { type Path, pathText } from '../../config/faults.ts'
 import { readSource, type Source } from '../../config/source.ts'
 import type { SyntaxCause } from '../../config/syntax.ts'
-import { closestMatches } from '../../core/parsing/closest-matches.ts'
+import { closestMatches } from '../../core/closest-matches.ts'
 import {
   type Blueprint,
   type BlueprintFault,

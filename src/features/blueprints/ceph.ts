@@ -13,7 +13,7 @@ import { chooseRelease, requireOffered } from '../../cluster/ceph/setup/release.
 import { poolLine } from '../../cluster/ceph/setup/services.ts'
 import { readSurvey } from '../../cluster/ceph/setup/survey.ts'
 import type { SetupTexts } from '../../cluster/ceph/setup/texts.ts'
-import { listCephRepositoryWarnings } from '../../cluster/nodes/packages/repositories.ts'
+import { listCephRepositoryWarnings } from '../../cluster/hosts/packages/repositories.ts'
 import { requireRootAccess } from '../../cluster/nodes/root-access.ts'
 import type { Services } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'

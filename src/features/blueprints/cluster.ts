@@ -1,5 +1,5 @@
+import { isInNetwork } from '../../cluster/hosts/ipv4.ts'
 import { completeLinks, type Links, linkOptions, listLinks } from '../../cluster/nodes/membership/links.ts'
-import { isInNetwork } from '../../cluster/nodes/network/ipv4.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'

@@ -7,12 +7,12 @@ import {
   forEachStorageArg,
   storageTypes,
 } from '../../cluster/storage/storage-params.ts'
-import { parseSize } from '../../core/args.ts'
-import { cleanName } from '../../core/parsing/pasted.ts'
-import { parseBoolean } from '../../core/parsing/values/boolean.ts'
-import { parseChoice } from '../../core/parsing/values/choice.ts'
-import { parseDurationMs } from '../../core/parsing/values/duration.ts'
-import { findAmbiguousNumber } from '../../core/parsing/values/number.ts'
+import { parseSize } from '../../core/values/args.ts'
+import { parseBoolean } from '../../core/values/boolean.ts'
+import { parseChoice } from '../../core/values/choice.ts'
+import { parseDurationMs } from '../../core/values/duration.ts'
+import { findAmbiguousNumber } from '../../core/values/number.ts'
+import { cleanName } from '../../syntax/pasted.ts'
 import type { blueprintEn } from './texts.ts'
 
 /**

@@ -7,8 +7,8 @@ import {
   type StorageType,
   storageParams,
 } from '../../cluster/storage/storage-params.ts'
-import { formatSize } from '../../core/args.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
+import { formatSize } from '../../core/values/args.ts'
 import type { StorageConfig } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'

@@ -1,6 +1,6 @@
-import { plain } from '../../core/cards/plain.ts'
+import { closestMatches } from '../../core/closest-matches.ts'
 import type { Language } from '../../core/language.ts'
-import { closestMatches } from '../../core/parsing/closest-matches.ts'
+import { plain } from '../../core/plain.ts'
 import { clusterTerms } from './terms/cluster.ts'
 import { guestTerms } from './terms/guest.ts'
 import { haTerms } from './terms/ha.ts'

@@ -1,6 +1,6 @@
 import { Unavailable } from '../../core/errors.ts'
 import { readFromNodes } from '../../core/guests/find.ts'
-import { PveError } from '../../proxmox/errors.ts'
+import { PveError } from '../../proxmox/errors/errors.ts'
 import { checkComparison } from './checks/comparison.ts'
 import { type Finding, missing } from './checks/finding.ts'
 import { checkGuest } from './checks/guest.ts'

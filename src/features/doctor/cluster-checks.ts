@@ -3,7 +3,7 @@ import { held, type TokenLook, type TokenRights } from '../../cluster/access/rig
 import { extendTokenLine, warnBeforeExpirySeconds } from '../../cluster/access/token-faults.ts'
 import { hostOf } from '../../config/address.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import type { CertificateLook } from '../../proxmox/http/certificate.ts'
 import type { ClusterStatus, Proxmox, Version } from '../../proxmox/port.ts'

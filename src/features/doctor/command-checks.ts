@@ -1,7 +1,7 @@
 import { listLogGrantLines, logPrivilege } from '../../cluster/access/log-access.ts'
 import { collectionOf, held, keepKnownPrivileges } from '../../cluster/access/rights.ts'
-import type { Catalogue, Entry } from '../../core/catalogue.ts'
 import { everyPrivilege, type Need, needsOf, privilegesByPath, type TokenKind } from '../../core/needs.ts'
+import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import type { Look } from './cluster-checks.ts'
 import { grantLines } from './grant.ts'
 import { type Found, result, type Say } from './say.ts'

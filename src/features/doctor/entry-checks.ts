@@ -3,7 +3,7 @@ import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { type Ambiguity, isSameName, writeEntryLine } from '../../cluster/nodes/ownership.ts'
 import { listEntries } from '../../config/entry-keys.ts'
 import type { Config } from '../../config.ts'
-import { mapObserved, type Observed, observe, unobserved } from '../../core/evidence/observed.ts'
+import { mapObserved, type Observed, observe, unobserved } from '../../core/observed.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { type Found, result, type Say } from './say.ts'
 

@@ -1,9 +1,9 @@
 import { type DrillKind, drillKinds } from '../../cluster/ha/prediction/impact.ts'
 import { findStorage } from '../../cluster/storage/find-storage.ts'
-import { arg } from '../../core/args.ts'
 import type { CommandWords, PlanContext } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
 import { findNode } from '../../core/guests/find.ts'
+import { arg } from '../../core/values/args.ts'
 import type { DrillOrder } from './order.ts'
 import { findOtherNode, planDrill, readDrillFacts } from './predict.ts'
 

@@ -5,7 +5,7 @@ import { RedfishDevice } from '../../cluster/nodes/redfish.ts'
 import type { WakeAddresses } from '../../cluster/nodes/wake-addresses.ts'
 import type { Config } from '../../config/assemble.ts'
 import { listEntries } from '../../config/entry-keys.ts'
-import { observe } from '../../core/evidence/observed.ts'
+import { observe } from '../../core/observed.ts'
 import type { DrillServices } from './drills.ts'
 
 type Source = Config['power'][string]

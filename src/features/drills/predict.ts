@@ -8,7 +8,7 @@ import { type DrillMeans, refuseAmbiguousDevice } from '../../cluster/nodes/powe
 import { readCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
 import { type Check, checkNodeFault, checkStorageFault, type Surroundings } from './check.ts'

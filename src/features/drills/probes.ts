@@ -6,7 +6,7 @@ import { connect, isIP, type LookupFunction } from 'node:net'
 import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import { isLinkLocal, isLoopback } from '../../config/address.ts'
 import { listEntries } from '../../config/entry-keys.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { DrillServices } from './drills.ts'
 
 /** Where a service of a guest answers: a TCP port, or a URL. */

@@ -1,6 +1,6 @@
 /** The parts of a drill that differ when the node loses a storage and stays online. */
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
-import { observe } from '../../core/evidence/observed.ts'
+import { observe } from '../../core/observed.ts'
 import type { InjectedFault } from './job/inject-fault.ts'
 import type { Judge, Measurements } from './job/measure.ts'
 import { snapshotEveryMs } from './job/observe.ts'

@@ -1,7 +1,7 @@
 import { CardStage } from '../../core/cards/outbox.ts'
-import type { DispatchServices } from '../../core/events.ts'
 import { fill, type Locale } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
+import type { DispatchServices } from '../../orders/events.ts'
 import { checkCard, healthCard, type Summary, summarize } from './cards.ts'
 import { daySeconds } from './check.ts'
 import { failingToken } from './checks/tokens.ts'

@@ -1,4 +1,4 @@
-import type { DispatchServices } from '../../core/events.ts'
+import type { DispatchServices } from '../../orders/events.ts'
 import { isPowerJob, isUnfinished } from '../power/planned-outage.ts'
 import { announceFindings, type Channel } from './announce.ts'
 import { afterEachWait } from './gate.ts'

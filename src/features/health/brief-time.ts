@@ -1,5 +1,5 @@
-import { parseSchedule } from '../../core/cron.ts'
-import { normalizeCalendarEvent } from '../../core/parsing/values/times.ts'
+import { parseSchedule } from '../../core/values/cron.ts'
+import { normalizeCalendarEvent } from '../../core/values/times.ts'
 import { nextTime } from '../../engine/store/queues.ts'
 import type { Brief } from './health-store.ts'
 

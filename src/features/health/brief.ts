@@ -1,10 +1,10 @@
 /** The brief: a scheduled card with the state of a cluster and the findings of its health checks. */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
-import type { DispatchServices } from '../../core/events.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { fill } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { holds } from '../../core/roles.ts'
+import type { DispatchServices } from '../../orders/events.ts'
 import { leadWithUps } from '../power/answers/power-lead.ts'
 import { buildOutageMessage } from '../power/planned-outage.ts'
 import { describeCount, healthCard, type Summary, summarize } from './cards.ts'

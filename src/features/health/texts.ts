@@ -1,5 +1,5 @@
-import { reasonTexts } from '../../core/evidence/observed.ts'
 import type { Bilingual } from '../../core/language.ts'
+import { reasonTexts } from '../../core/observed.ts'
 
 const en = {
   health: 'Health',

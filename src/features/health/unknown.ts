@@ -1,5 +1,5 @@
 import { held, type TokenRights } from '../../cluster/access/rights.ts'
-import { type Reason, unobservedAfter } from '../../core/evidence/observed.ts'
+import { type Reason, unobservedAfter } from '../../core/observed.ts'
 
 /** Something that a check could not judge. */
 export interface Unknown {

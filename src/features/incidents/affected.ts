@@ -1,7 +1,7 @@
 /** Tracks the guests that an incident affects: which of them are down, since when, and for how long in all. */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import type { GuestCondition } from '../../core/evidence/guest-condition.ts'
-import { quote } from '../../core/evidence/observed.ts'
+import { quote } from '../../core/observed.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
 import type { Affected, Incident, Trouble } from './incidents.ts'
 

@@ -1,10 +1,10 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { clockSlackMs } from '../../core/time.ts'
+import { isWorse } from '../watch/severity.ts'
 import { isHarmless } from './effects.ts'
 import { beginsFault, isAmongFaults, isDeath } from './faults/guest-fault.ts'
 import type { Incident, Problem } from './incidents.ts'
 import { isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
-import { isWorse } from './severity.ts'
 import { append, msBetween } from './timeline.ts'
 
 /** The person who acknowledged an incident is not alerted again about a problem that returns this soon. */

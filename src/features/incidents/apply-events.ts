@@ -1,4 +1,5 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
 import { addGuests, guestsStillDown, markDown, type ObservedGuest, updateGuest } from './affected.ts'
 import { alertAgain, mustAlert, reopen } from './alerts.ts'
 import { endedBy, isHarmless, problemOf, subjectOf } from './effects.ts'
@@ -9,7 +10,6 @@ import { labelMaintenance } from './maintenance.ts'
 import type { Window } from './oncall/oncall.ts'
 import { beginsOutage, findHaObstacles, followsGuests, updateOutage } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
-import { isWorse, type Severities, withSeverity } from './severity.ts'
 import { type AppendOptions, append, later, mostOwnLines, msBetween } from './timeline.ts'
 
 /** What applying events needs, with whatever could be read of the cluster after them. */

@@ -1,5 +1,5 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
-import { observe } from '../../core/evidence/observed.ts'
+import { observe } from '../../core/observed.ts'
 import { knownGuestsOf } from '../watch/inventory.ts'
 import type { KnownGuest, WatchState } from '../watch/state.ts'
 import { findTrouble, type ObservedGuest } from './affected.ts'

@@ -3,10 +3,10 @@ import type { CommandWords, Explanation, PlanContext } from '../../core/command.
 import { Refused } from '../../core/errors.ts'
 import { fill, type Locale } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
-import { requireRole } from '../../core/orders/rights.ts'
 import { holds } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
 import { moment } from '../../core/time.ts'
+import { requireRole } from '../../orders/rights.ts'
 import { createReader, type Reader } from './cards/incident-lines.ts'
 import type { Incident, PersonAction } from './incidents.ts'
 

@@ -7,6 +7,7 @@ import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { EventLog } from '../watch/event-log.ts'
+import type { Severities } from '../watch/severity.ts'
 import { guestsStillDown } from './affected.ts'
 import { applyEvents, type Context } from './apply-events.ts'
 import { type Post, postIncident } from './cards/post-incident.ts'
@@ -19,7 +20,6 @@ import { findCephOutage, findHaObstacles } from './outage.ts'
 import { isPowerCut } from './power-cut.ts'
 import { needsGuests, type Observation, refreshIncident } from './refresh-incident.ts'
 import { separateExpected } from './separate-expected.ts'
-import type { Severities } from './severity.ts'
 
 interface Options {
   cluster: string

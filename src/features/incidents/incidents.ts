@@ -1,8 +1,8 @@
 /** The data model of incidents, and the interface through which the rest of Quorum reads and changes them. */
 import type { Verdict } from '../../cluster/nodes/logs/verdict.ts'
 import type { ClusterEvent, Severity } from '../../core/cluster-events.ts'
-import type { Reason } from '../../core/evidence/observed.ts'
 import type { Target } from '../../core/message.ts'
+import type { Reason } from '../../core/observed.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { GuestFault } from './faults/guest-fault.ts'
 import type { PushProblem, PushService } from './oncall/push/push.ts'

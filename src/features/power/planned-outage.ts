@@ -2,8 +2,8 @@
 import { type Refused, Unavailable } from '../../core/errors.ts'
 import { fill, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import type { OwnWords, Sentence } from '../../core/refusal.ts'
 import { moment } from '../../core/time.ts'
+import type { OwnWords, Sentence } from '../../syntax/refusal.ts'
 import type { Power } from './power.ts'
 import type { ShutdownRecord } from './shutdown-record.ts'
 

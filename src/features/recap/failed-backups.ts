@@ -1,6 +1,7 @@
 /** Finds the backups that failed, and whether a later one made up for each. */
-import { bestEffort } from '../../core/evidence/observed.ts'
+
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Proxmox, Task } from '../../proxmox/port.ts'
 import { type BackupResult, parseBackupLine } from '../watch/backup-results.ts'

@@ -1,6 +1,6 @@
 /** Reads all that a recap is made of. The requests grow with the nodes, and not with guests or changes. */
 import type { AuditRecord } from '../../core/audit.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Services } from '../../core/services.ts'
 import type { Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'

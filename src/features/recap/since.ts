@@ -1,11 +1,12 @@
 /** Reads the beginning of a period as people type it. */
-import { plain } from '../../core/cards/plain.ts'
+
 import type { Locale } from '../../core/language.ts'
-import { dateInYear, splitDate } from '../../core/parsing/values/dates.ts'
-import { parseDurationMs } from '../../core/parsing/values/duration.ts'
-import { findPeriodWord, type PeriodWord } from '../../core/parsing/values/period-words.ts'
-import { normalizeTimes, weekdays } from '../../core/parsing/values/times.ts'
-import { fromWallClock, toWallClock } from '../../core/parsing/values/wall-clock.ts'
+import { plain } from '../../core/plain.ts'
+import { dateInYear, splitDate } from '../../core/values/dates.ts'
+import { parseDurationMs } from '../../core/values/duration.ts'
+import { findPeriodWord, type PeriodWord } from '../../core/values/period-words.ts'
+import { normalizeTimes, weekdays } from '../../core/values/times.ts'
+import { fromWallClock, toWallClock } from '../../core/values/wall-clock.ts'
 
 /** A period is no longer than the time for which Redis keeps the audit trail. */
 export const maxDays = 30

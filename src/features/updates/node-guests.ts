@@ -2,10 +2,10 @@
 
 import { runTask, taskType } from '../../cluster/guests/guest-job.ts'
 import { kindOfSid, sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
-import { type MigrationFacts, readMigrationFacts } from '../../cluster/guests/migration.ts'
 import { readCondition } from '../../cluster/guests/read-condition.ts'
 import { type Drain, planDrain, type Stay } from '../../cluster/ha/drain.ts'
 import { findUnreplacedGuests, planReturn } from '../../cluster/ha/drain-return.ts'
+import { type MigrationFacts, readMigrationFacts } from '../../cluster/ha/migration.ts'
 import {
   type FailbackPlace,
   findDisabledFailbacks,

@@ -1,12 +1,12 @@
 /** Finds, installs and reads back the updates of one node. */
 
-import { readVoters } from '../../cluster/ha/voters.ts'
 import {
   type Installation,
   installAsRoot,
   installByPaste,
   requireAptFinished,
-} from '../../cluster/nodes/packages/install-packages.ts'
+} from '../../cluster/hosts/packages/install-packages.ts'
+import { readVoters } from '../../cluster/hosts/voters.ts'
 import { Refused } from '../../core/errors.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { shellLine } from '../../core/shell.ts'

@@ -1,8 +1,8 @@
 import { Refused } from '../../core/errors.ts'
-import type { CardClicks } from '../../core/events.ts'
-import { followPlan } from '../../core/orders/execute.ts'
-import { planOrder } from '../../core/orders/planning.ts'
 import type { Runs } from '../../engine/jobs/runs.ts'
+import type { CardClicks } from '../../orders/events.ts'
+import { followPlan } from '../../orders/execute.ts'
+import { planOrder } from '../../orders/planning.ts'
 
 /**
  * "Retry" continues a stopped update on its own card. It is planned, confirmed and approved again, because the approval was

@@ -1,5 +1,5 @@
 import { lossRefusals } from '../../cluster/ceph/texts.ts'
-import { installRefusals } from '../../cluster/nodes/packages/texts.ts'
+import { installRefusals } from '../../cluster/hosts/packages/texts.ts'
 
 export const updateTexts = {
   en: {

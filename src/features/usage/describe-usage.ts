@@ -1,10 +1,11 @@
 /** The sentences, fields and buttons that the cards of `top` share. */
-import { formatSize, MiB } from '../../core/args.ts'
+
 import { asDetail, percentOf } from '../../core/cards/marks.ts'
 import { fill, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
 import { moment } from '../../core/time.ts'
+import { formatSize, MiB } from '../../core/values/args.ts'
 import type { Guest, NodeUsageSample, Task, UsageSample } from '../../proxmox/port.ts'
 import { describeTask, guestsAtTimeOf } from '../../proxmox/tasks/task-titles.ts'
 import { type Finding, pressureKeys } from './findings.ts'

@@ -1,5 +1,5 @@
 /** Decides what stands out in the figures of nodes and guests. A finding says what was measured, never what caused it. */
-import { MiB } from '../../core/args.ts'
+import { MiB } from '../../core/values/args.ts'
 import type { Guest, NodeUsageSample, Task, UsageSample } from '../../proxmox/port.ts'
 import { findLatest, type GuestUsage, type NodeUsage, type Resource } from './read-usage.ts'
 

@@ -1,9 +1,9 @@
 /** Reads what nodes and guests use now. It takes one request for each of the busiest nodes, and none for a guest. */
 import { hasStatistics } from '../../cluster/nodes/describe-node.ts'
-import { MiB } from '../../core/args.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
+import { MiB } from '../../core/values/args.ts'
 import type { Guest, GuestRef, Node, NodeUsageSample, Proxmox, Task, UsageSample } from '../../proxmox/port.ts'
 import { type CounterReading, computeRates, type Rates } from './counters.ts'
 

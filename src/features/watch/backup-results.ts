@@ -1,5 +1,5 @@
-import { bestEffort } from '../../core/evidence/observed.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { CallOptions, Proxmox, Task } from '../../proxmox/port.ts'
 import type { WatchState } from './state.ts'
 

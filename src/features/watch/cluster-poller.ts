@@ -1,5 +1,5 @@
 import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors.ts'
+import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
 import { readBackupResults } from './backup-results.ts'
 import { CephPoller, type CephRequests } from './ceph/poller.ts'

@@ -1,6 +1,6 @@
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
-import { severityOf } from '../incidents/severity.ts'
 import { Draft } from './copy-on-write.ts'
+import { severityOf } from './severity.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 

@@ -4,7 +4,7 @@
  */
 import { isWorking, judgeTraffic } from '../../core/evidence/guest-condition.ts'
 import { judgeLiveness } from '../../core/evidence/node-liveness.ts'
-import { quote } from '../../core/evidence/observed.ts'
+import { quote } from '../../core/observed.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { cachedSidOf } from './cached-sid.ts'
 import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'

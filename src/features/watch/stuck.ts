@@ -1,5 +1,5 @@
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
-import { quote } from '../../core/evidence/observed.ts'
+import { quote } from '../../core/observed.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ComparedServices } from './services.ts'
 import type { ClusterSnapshot } from './snapshot.ts'

@@ -1,4 +1,4 @@
-import { computeQuorum } from '../../cluster/ha/quorum.ts'
+import { computeQuorum } from '../../cluster/hosts/quorum.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { VotesState, WatchState } from './state.ts'

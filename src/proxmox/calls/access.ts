@@ -1,4 +1,3 @@
-import { type Client, send, startTask } from '../api.ts'
 import type { CallOptions, Params } from '../port.ts'
 import {
   AclReply,
@@ -10,6 +9,7 @@ import {
   RolesReply,
   UsersReply,
 } from '../replies/access.ts'
+import { type Client, send, startTask } from './api.ts'
 
 /** Proxmox leaves out of these lists what the token may not see. */
 export const accessReads = ({ api, read }: Client) => ({

@@ -1,6 +1,6 @@
-import { type Client, send, startTask } from '../api.ts'
 import type { CallOptions, GuestRef, Params } from '../port.ts'
 import { BackupConfigReply, BackupJobsReply, UtcOffsetReply } from '../replies/backup.ts'
+import { type Client, send, startTask } from './api.ts'
 
 export const backupReads = ({ api, read }: Client) => ({
   backupJobs: (options?: CallOptions) => read(BackupJobsReply, api(options).cluster.backup.$get()),

@@ -1,7 +1,6 @@
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
-import { type Api, type Client, send, startTask } from '../api.ts'
-import { PveError } from '../errors.ts'
+import { PveError } from '../errors/errors.ts'
 import type { Reply } from '../http/answer.ts'
 import type { CallOptions, Params } from '../port.ts'
 import {
@@ -21,6 +20,7 @@ import {
 import { CrushMapReply } from '../replies/ceph-crush.ts'
 import { type CephState, type CephStatus, CephStatusReply } from '../replies/ceph-status.ts'
 import { DisksReply } from '../replies/host.ts'
+import { type Api, type Client, send, startTask } from './api.ts'
 
 type SafetyQuestion = { service: 'osd' | 'mon'; id: string | number; action: 'stop' | 'destroy' }
 

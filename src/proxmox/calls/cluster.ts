@@ -1,5 +1,4 @@
-import { type Client, send } from '../api.ts'
-import { PveError } from '../errors.ts'
+import { PveError } from '../errors/errors.ts'
 import type { CallOptions, Params } from '../port.ts'
 import {
   CephNodesReply,
@@ -16,6 +15,7 @@ import {
 } from '../replies/cluster.ts'
 import { ClusterOptionsReply } from '../replies/ha-config.ts'
 import { ResourcesReply } from '../replies/resources.ts'
+import { type Client, send } from './api.ts'
 
 const missingCertificate = /nodes\/([^/']+)\/pve-ssl\.pem' does not exist/
 

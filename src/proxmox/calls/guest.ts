@@ -1,5 +1,4 @@
-import { type Api, type Client, guestAt, parseWritten, send, startTask } from '../api.ts'
-import { PveError } from '../errors.ts'
+import { PveError } from '../errors/errors.ts'
 import type { CallOptions, GuestRef, Params } from '../port.ts'
 import {
   AgentAddressesReply,
@@ -15,6 +14,7 @@ import {
 import { MigrationCheckReply } from '../replies/host.ts'
 import { NextIdReply } from '../replies/resources.ts'
 import { UpidReply } from '../replies/task.ts'
+import { type Api, type Client, guestAt, parseWritten, send, startTask } from './api.ts'
 
 const containerAt = (api: Api, { node, vmid }: GuestRef) => api.nodes.$(node).lxc.$(vmid)
 

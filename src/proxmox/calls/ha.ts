@@ -1,7 +1,7 @@
-import { type Client, parseWritten, send } from '../api.ts'
 import type { CallOptions, Params } from '../port.ts'
 import { HaStatusReply, ManagerStatusReply } from '../replies/ha.ts'
 import { HaGroupsReply, HaMoveReply, HaResourcesReply, HaRulesReply } from '../replies/ha-config.ts'
+import { type Client, parseWritten, send } from './api.ts'
 
 export const haReads = ({ api, read }: Client) => ({
   haStatus: (options?: CallOptions) => read(HaStatusReply, api(options).cluster.ha.status.current.$get()),

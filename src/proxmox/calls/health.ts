@@ -1,4 +1,3 @@
-import { type Client, guestAt, send, startTask } from '../api.ts'
 import type { CallOptions, GuestRef } from '../port.ts'
 import {
   AgentFileSystemsReply,
@@ -12,6 +11,7 @@ import {
   ZfsDetailsReply,
   ZfsPoolsReply,
 } from '../replies/health.ts'
+import { type Client, guestAt, send, startTask } from './api.ts'
 
 export const healthReads = ({ api, read }: Client) => ({
   /** Proxmox asks each disk, which takes seconds. */

@@ -1,4 +1,3 @@
-import { type Client, send, startTask } from '../api.ts'
 import type { CallOptions, Params } from '../port.ts'
 import {
   CardsReply,
@@ -19,6 +18,7 @@ import {
 } from '../replies/host.ts'
 import { AddressesReply, BridgesReply, NetworkReply } from '../replies/network.ts'
 import { InstalledPackagesReply } from '../replies/packages.ts'
+import { type Client, send, startTask } from './api.ts'
 
 export const hostReads = ({ api, read }: Client) => ({
   hostStatus: (node: string, options?: CallOptions) => read(HostStatusReply, api(options).nodes.$(node).status.$get()),

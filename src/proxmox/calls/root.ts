@@ -1,7 +1,7 @@
 import type { Secret } from '../../core/secret.ts'
-import { type Client, send, startTask } from '../api.ts'
 import type { CallOptions, Params } from '../port.ts'
-import { openTerminal, type TerminalProgram } from '../terminal.ts'
+import { type Client, send, startTask } from './api.ts'
+import { openTerminal, type TerminalProgram } from './terminal.ts'
 
 export interface JoinRequest {
   /** The member where the joining host logs in as root. */

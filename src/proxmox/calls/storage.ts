@@ -1,5 +1,4 @@
-import { type Api, type Client, send, startTask } from '../api.ts'
-import { PveError } from '../errors.ts'
+import { PveError } from '../errors/errors.ts'
 import type { CallOptions, Params } from '../port.ts'
 import {
   AppliancesReply,
@@ -14,6 +13,7 @@ import {
   VolumesReply,
   ZfsPoolReply,
 } from '../replies/storage.ts'
+import { type Api, type Client, send, startTask } from './api.ts'
 
 const storageAt = (api: Api, node: string, storage: string) => api.nodes.$(node).storage.$(storage)
 

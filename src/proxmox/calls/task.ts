@@ -1,7 +1,7 @@
-import { type Client, send } from '../api.ts'
 import type { CallOptions, TaskFilter, Upid } from '../port.ts'
 import { TaskLogReply, TaskReply, TasksReply } from '../replies/task.ts'
-import { parseUpid } from '../tasks/upid.ts'
+import { parseUpid } from '../replies/upid.ts'
+import { type Client, send } from './api.ts'
 
 export const taskReads = ({ api, read }: Client) => ({
   tasks: (node: string, filter?: TaskFilter & { until?: number; errors?: boolean }, options?: CallOptions) =>

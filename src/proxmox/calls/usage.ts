@@ -1,6 +1,6 @@
-import { type Client, guestAt } from '../api.ts'
 import type { CallOptions, GuestRef } from '../port.ts'
 import { NodeUsageReply, UsageReply } from '../replies/usage.ts'
+import { type Client, guestAt } from './api.ts'
 
 /** An hour has a row for each minute. So has a day from Proxmox VE 9; before, it has one for each half hour. */
 type Timeframe = 'hour' | 'day'

@@ -1,5 +1,5 @@
 import { replaceMomentMarks } from '../../core/time.ts'
-import { BadReply, type Call, PveError, TruncatedReply } from '../errors.ts'
+import { BadReply, type Call, PveError, TruncatedReply } from '../errors/errors.ts'
 import type { Answer } from './exchange.ts'
 
 /** A successful answer. `data` must still be parsed with a schema of replies/. */

@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto'
 import { hostOf } from '../../config/address.ts'
-import { CertificateMismatch, CertificateUntrusted } from '../errors.ts'
+import { CertificateMismatch, CertificateUntrusted } from '../errors/errors.ts'
 import { NotConnected, type TlsTrust, trustingConnector } from './tls.ts'
 
 export interface Certificate {

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { Secret } from '../../core/secret.ts'
-import { BadReply, type Method, PveError, TfaRequired } from '../errors.ts'
+import { BadReply, type Method, PveError, TfaRequired } from '../errors/errors.ts'
 import { Flag, parseReply } from '../replies/parse.ts'
 import type { Reply } from './answer.ts'
 

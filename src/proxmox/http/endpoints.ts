@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { type KnownNode, KnownNodes } from '../known-nodes.ts'
 import type { CallOptions } from '../port.ts'
+import { type KnownNode, KnownNodes } from './known-nodes.ts'
 
 /** Which endpoint to ask first, and which last. */
 export interface Preference extends Pick<CallOptions, 'prefer' | 'avoid'> {

@@ -1,6 +1,14 @@
 import type { ApiRequestable } from 'proxmox-api'
 import type { WebSocket } from 'undici'
-import { BadReply, type Call, type Method, OutcomeUnknown, PveError, TfaRequired, Unreachable } from '../errors.ts'
+import {
+  BadReply,
+  type Call,
+  type Method,
+  OutcomeUnknown,
+  PveError,
+  TfaRequired,
+  Unreachable,
+} from '../errors/errors.ts'
 import type { CallOptions } from '../port.ts'
 import { type Reply, readAnswer } from './answer.ts'
 import { type Auth, type Credentials, createCredentials, removeSecrets, type Session } from './credentials.ts'

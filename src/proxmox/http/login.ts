@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { Secret } from '../../core/secret.ts'
 import { steadyNow } from '../../core/time.ts'
-import { BadReply, PveError } from '../errors.ts'
+import { BadReply, PveError } from '../errors/errors.ts'
 import { parseReply } from '../replies/parse.ts'
 import { readAnswer } from './answer.ts'
 import { removeSecrets, TicketReply } from './credentials.ts'

@@ -1,4 +1,4 @@
-import { InvalidName } from '../errors.ts'
+import { InvalidName } from '../errors/errors.ts'
 
 /** A volume, such as `local:iso/debian.iso`, is the only argument that may have a slash. */
 const volumePath = /\/storage\/\*\/content\/\*$/

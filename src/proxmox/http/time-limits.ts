@@ -1,4 +1,4 @@
-import type { Method } from '../errors.ts'
+import type { Method } from '../errors/errors.ts'
 
 /**
  * What Proxmox answers slowly, by the path below `/api2/json` with `*` for each argument. A node that takes long over one

@@ -2,8 +2,8 @@ import type { X509Certificate } from 'node:crypto'
 import { Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import { buildConnector } from 'undici'
-import { bestEffort } from '../../core/evidence/observed.ts'
-import { CertificateMismatch, CertificateUntrusted } from '../errors.ts'
+import { bestEffort } from '../../core/observed.ts'
+import { CertificateMismatch, CertificateUntrusted } from '../errors/errors.ts'
 
 /** How the certificates of a cluster are verified. Without settings: by the authorities of the system, as for web sites. */
 export interface TlsTrust {

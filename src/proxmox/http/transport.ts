@@ -9,7 +9,7 @@ import {
   isGatewayStatus,
   OutcomeUnknown,
   Unreachable,
-} from '../errors.ts'
+} from '../errors/errors.ts'
 import { type Deadline, startDeadline } from './deadline.ts'
 import type { Endpoints, Preference } from './endpoints.ts'
 import { type Answer, ExchangeFailed, exchange } from './exchange.ts'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { BadReply } from '../errors.ts'
+import { BadReply } from '../errors/errors.ts'
 import type { Reply } from '../http/answer.ts'
-import { inStableOrder } from '../stable-order.ts'
+import { inStableOrder } from './stable-order.ts'
 
 /**
  * Parses the data of an answer in a stable order. Unknown keys are ignored, and null means the same as a missing key.

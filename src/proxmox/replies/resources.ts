@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import type { HiddenList } from '../../core/evidence/hidden-lists.ts'
-import { compareNames } from '../stable-order.ts'
 import { GuestStatus } from './guest.ts'
 import { Flag, ListText, listsOf, Num, present, rowsOf, Text } from './parse.ts'
+import { compareNames } from './stable-order.ts'
 
 /** `GET /cluster/resources`. Guests are sorted by VMID, nodes and storages by name. */
 export interface Resources {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { cutText } from '../http/answer.ts'
-import { isUpid, parseUpid } from '../tasks/upid.ts'
 import { Num, present, Text } from './parse.ts'
+import { isUpid, parseUpid } from './upid.ts'
 
 export type Upid = string
 

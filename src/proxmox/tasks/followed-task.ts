@@ -1,6 +1,6 @@
 import type { Task, TaskLog, Upid } from '../port.ts'
+import { type ParsedUpid, parseUpid } from '../replies/upid.ts'
 import { percentOf } from './progress.ts'
-import { type ParsedUpid, parseUpid } from './upid.ts'
 
 /** The last known state of a task. */
 export interface TaskState {

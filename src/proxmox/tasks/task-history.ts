@@ -2,13 +2,13 @@
 import { createHash } from 'node:crypto'
 import { Refused } from '../../core/errors.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { observe } from '../../core/evidence/observed.ts'
 import { findGuest, findNode } from '../../core/guests/find.ts'
+import { observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Words } from '../../core/ports.ts'
 import { redact } from '../../core/redact.ts'
 import type { Node, Proxmox, Resources, Task } from '../port.ts'
-import { isUpid, parseUpid } from './upid.ts'
+import { isUpid, parseUpid } from '../replies/upid.ts'
 
 type Filter = NonNullable<Parameters<Proxmox['tasks']>[1]>
 

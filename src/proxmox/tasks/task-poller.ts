@@ -1,8 +1,8 @@
-import { PveError } from '../errors.ts'
+import { PveError } from '../errors/errors.ts'
 import { Turns } from '../http/turns.ts'
 import type { Proxmox, Upid } from '../port.ts'
+import { isUpid } from '../replies/upid.ts'
 import { FollowedTask, type TaskState } from './followed-task.ts'
-import { isUpid } from './upid.ts'
 
 export type { TaskState }
 

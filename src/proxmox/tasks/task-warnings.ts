@@ -1,4 +1,4 @@
-import { bestEffort } from '../../core/evidence/observed.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Proxmox } from '../port.ts'
 

@@ -1,8 +1,9 @@
 /** What happens to Ceph outside of Proxmox's API. Each function throws `RangeError` for something that does not exist. */
-import { emptyDisk } from '../hosts.ts'
+
 import type { DiskDevice } from '../model/hardware.ts'
+import type { SimCluster, SimNode } from '../model/model.ts'
 import { usedOn } from '../model/storages.ts'
-import type { SimCluster, SimNode } from '../model.ts'
+import { emptyDisk } from '../system/hosts.ts'
 import { updateCeph } from './run.ts'
 
 function update(sim: SimCluster, { config }: SimNode): void {

@@ -1,9 +1,10 @@
 /** Adds the parts of Ceph without any check, for endpoints and scenarios. */
+
+import { MIB } from '../base/sizes.ts'
 import type { Ceph, CephDaemon, CephPool, Osd } from '../model/ceph.ts'
 import type { DiskDevice } from '../model/hardware.ts'
+import type { NodeContext, SimCluster } from '../model/model.ts'
 import type { StorageEntry } from '../model/storages.ts'
-import type { NodeContext, SimCluster } from '../model.ts'
-import { MIB } from '../sizes.ts'
 import { allGroups } from './placement.ts'
 
 export const newCeph = (sim: SimCluster): Ceph => ({

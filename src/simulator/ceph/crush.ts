@@ -1,6 +1,7 @@
 /** The CRUSH map: the buckets above the OSDs, and the rules of the pools. */
+
+import { GIB } from '../base/sizes.ts'
 import type { Bucket, Ceph, CephPool, CrushRule, Osd } from '../model/ceph.ts'
-import { GIB } from '../sizes.ts'
 
 export const DEFAULT_RULE: CrushRule = { name: 'replicated_rule', root: 'default', failureDomain: 'host' }
 

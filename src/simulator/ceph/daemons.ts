@@ -1,7 +1,7 @@
 /** Which daemons run, and when the monitors notice. Durations are Ceph's defaults or those of test/recordings/ceph.jsonl.gz. */
 import type { Ceph, CephDaemon, Osd } from '../model/ceph.ts'
 import type { DiskDevice } from '../model/hardware.ts'
-import { isRunning, nodeByName, type SimCluster, type SimNode } from '../model.ts'
+import { isRunning, nodeByName, type SimCluster, type SimNode } from '../model/model.ts'
 
 export const ELECTION_SECONDS = 5
 const MANAGER_GRACE_SECONDS = 30

@@ -1,4 +1,4 @@
-import type { SimNode } from '../model.ts'
+import type { SimNode } from '../model/model.ts'
 
 const VERSIONS: Record<string, string> = {
   octopus: '15.2.17',

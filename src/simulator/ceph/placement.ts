@@ -1,6 +1,7 @@
 /** Where the copies of each placement group belong, one per failure domain, and the state that follows from where they are. */
+
+import { sha1Hex } from '../base/random.ts'
 import type { Ceph, CephPool, Osd, PlacementGroup } from '../model/ceph.ts'
-import { sha1Hex } from '../random.ts'
 import { bucketsOf, failureDomainOf, ruleOf } from './crush.ts'
 import { isIn } from './daemons.ts'
 

@@ -1,7 +1,7 @@
 /** Lets time pass for Ceph. Everything follows from stored times, so a saved cluster goes on where it was. */
 import type { Ceph, CephPool } from '../model/ceph.ts'
+import type { SimCluster } from '../model/model.ts'
 import { type PoolCondition, usedOn } from '../model/storages.ts'
-import type { SimCluster } from '../model.ts'
 import { isPeering, updateManagers, updateMonitors, updateOsds } from './daemons.ts'
 import { isActive, missingCopyCount, placeGroups, sum } from './placement.ts'
 import { recover } from './recovery.ts'

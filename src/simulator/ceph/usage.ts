@@ -1,7 +1,8 @@
 /** How full OSDs and pools are. The data of a pool is spread evenly over its placement groups. */
+
+import { MIB } from '../base/sizes.ts'
 import type { Ceph, CephPool, Osd } from '../model/ceph.ts'
 import { usedOn } from '../model/storages.ts'
-import { MIB } from '../sizes.ts'
 
 const FULL_RATIO = 0.95
 const BACKFILL_FULL_RATIO = 0.9

@@ -1,12 +1,12 @@
 /** Status, log, tasks and options of the cluster, and the next free VMID. */
 
-import { badParams, fail } from '../fault.ts'
-import { clusterNodes, isQuorate, seesOnline } from '../model.ts'
-import { countVotes } from '../paste.ts'
-import { authId } from '../permissions.ts'
-import { parseProperties, splitList } from '../properties.ts'
-import { bit, type Context, type Json, type Routes, withCfsLock } from '../router.ts'
-import { selectBroadcastTasks, taskOwner } from '../tasks.ts'
+import { badParams, fail } from '../base/fault.ts'
+import { parseProperties, splitList } from '../base/properties.ts'
+import { clusterNodes, isQuorate, seesOnline } from '../model/model.ts'
+import { authId } from '../requests/permissions.ts'
+import { bit, type Context, type Json, type Routes, withCfsLock } from '../requests/router.ts'
+import { countVotes } from '../system/paste.ts'
+import { selectBroadcastTasks, taskOwner } from '../system/tasks.ts'
 import { routes as replication } from './backups/replication.ts'
 import { routes as mappings } from './mappings.ts'
 

@@ -1,5 +1,8 @@
 /** `/cluster/config`: corosync.conf, where all values are text. /cluster/status has numbers instead. */
-import { fail, PveFault } from '../fault.ts'
+import { fail, PveFault } from '../base/fault.ts'
+import { sha1Hex } from '../base/random.ts'
+import { type Corosync, type CorosyncNode, nodeByName } from '../model/model.ts'
+import type { Context, Routes } from '../requests/router.ts'
 import {
   addMember,
   createCluster,
@@ -8,10 +11,7 @@ import {
   type Links,
   listLinkNumbers,
   removeMember,
-} from '../join.ts'
-import { type Corosync, type CorosyncNode, nodeByName } from '../model.ts'
-import { sha1Hex } from '../random.ts'
-import type { Context, Routes } from '../router.ts'
+} from '../system/join.ts'
 
 export const routes: Routes = {
   'GET /cluster/config/apiversion': () => '1',

@@ -1,6 +1,6 @@
 /** The lists of resource mappings. Not recorded. */
 import type { Mapping } from '../model/mappings.ts'
-import type { Context, Json, Routes } from '../router.ts'
+import type { Context, Json, Routes } from '../requests/router.ts'
 
 export const routes: Routes = {
   'GET /cluster/mapping/dir': (ctx) => list(ctx, 'dir'),

@@ -1,10 +1,17 @@
 /** GET `/cluster/resources` and `/nodes`: all nodes, guests, storages, pools and SDN zones with their last figures. */
 import { findStall } from '../faults/stalled-statistics.ts'
 import { formatSid, type GuestConfig } from '../model/guests.ts'
+import { clusterNodes, isPve9, nodeByName, type SimNode, seesOnline } from '../model/model.ts'
+import {
+  guestFigures,
+  hasFigures,
+  hasStatistics,
+  hasStorageFigures,
+  nodeFigures,
+  reportedName,
+} from '../model/stats.ts'
 import { findBacking, isStorageOnNode, type StorageEntry, usedOn } from '../model/storages.ts'
-import { clusterNodes, isPve9, nodeByName, type SimNode, seesOnline } from '../model.ts'
-import { bit, type Context, type Json, type Routes } from '../router.ts'
-import { guestFigures, hasFigures, hasStatistics, hasStorageFigures, nodeFigures, reportedName } from '../stats.ts'
+import { bit, type Context, type Json, type Routes } from '../requests/router.ts'
 import { isShared } from './storage/storage-types.ts'
 
 export const routes: Routes = {

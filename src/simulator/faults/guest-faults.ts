@@ -10,8 +10,8 @@ import { oomKill, segfault } from '../logs/kernel-messages.ts'
 import { unitOutOfMemory } from '../logs/system-messages.ts'
 import { listUsedStorages } from '../model/drives.ts'
 import type { GuestProcess } from '../model/guests.ts'
-import type { NodeContext, SimCluster } from '../model.ts'
-import { getMemoryBytes } from '../stats.ts'
+import type { NodeContext, SimCluster } from '../model/model.ts'
+import { getMemoryBytes } from '../model/stats.ts'
 import { fillStorage } from './storage-faults.ts'
 
 interface RunningGuest {

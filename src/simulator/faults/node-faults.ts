@@ -1,10 +1,11 @@
 /** Faults of a node that leave their own lines in its log. Power cuts, network cuts and shutdowns are in power.ts. */
+
+import { MIB } from '../base/sizes.ts'
+import { cutPower, disconnect } from '../endpoints/nodes/node-power.ts'
 import { daemonPid, writeLog } from '../logs/journal.ts'
 import { CARD_HANG, oomKill } from '../logs/kernel-messages.ts'
 import { unitOutOfMemory } from '../logs/system-messages.ts'
-import { isRunning, type SimCluster, type SimNode } from '../model.ts'
-import { cutPower, disconnect } from '../power.ts'
-import { MIB } from '../sizes.ts'
+import { isRunning, type SimCluster, type SimNode } from '../model/model.ts'
 
 /** The card sends nothing until the node boots again or `healNetwork` is called. With active HA, the node fences itself. */
 export function hangNetworkCard(sim: SimCluster, node: SimNode): void {

@@ -1,7 +1,7 @@
 /** pvestatd hangs, as it does while it waits for a slow storage. The cluster's list keeps the figures that it sent last. */
 import { guestsOn } from '../model/guests.ts'
-import type { SimCluster, SimNode } from '../model.ts'
-import { guestFigures, nodeFigures } from '../stats.ts'
+import type { SimCluster, SimNode } from '../model/model.ts'
+import { guestFigures, nodeFigures } from '../model/stats.ts'
 
 export interface StatisticsStall {
   until: number

@@ -2,8 +2,8 @@
 import { freeOn } from '../endpoints/storage/storage-volumes.ts'
 import { writeLog } from '../logs/journal.ts'
 import { kernel } from '../logs/kernel-messages.ts'
+import type { SimCluster, SimNode } from '../model/model.ts'
 import { type Backing, findBacking } from '../model/storages.ts'
-import type { SimCluster, SimNode } from '../model.ts'
 
 export function fillStorage(sim: SimCluster, node: SimNode, storage: string): void {
   const backing = requireBacking(sim, node, storage)

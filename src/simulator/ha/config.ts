@@ -1,7 +1,8 @@
 /** Values and digests of the files in /etc/pve/ha, and the removal of a resource from rules.cfg. */
+
+import { splitList } from '../base/properties.ts'
+import { sha1Hex } from '../base/random.ts'
 import type { HaConfig } from '../model/ha.ts'
-import { splitList } from '../properties.ts'
-import { sha1Hex } from '../random.ts'
 
 const digestOf = (sections: Iterable<unknown>) => {
   const all = [...sections]

@@ -1,7 +1,7 @@
 /** Contradictions between HA rules, with Proxmox's texts. A new rule with one is refused, an existing one is ignored. */
 
+import { splitList } from '../base/properties.ts'
 import type { HaRule } from '../model/ha.ts'
-import { splitList } from '../properties.ts'
 import { isOn, parseNodes } from './config.ts'
 
 interface NodeRule {

@@ -1,8 +1,8 @@
 /** Node and resource affinity: rules.cfg, or before 9.0 groups.cfg, which is read as such rules. */
 
+import { splitList } from '../base/properties.ts'
 import type { ConfigKeys } from '../model/guests.ts'
 import type { HaConfig, HaRule } from '../model/ha.ts'
-import { splitList } from '../properties.ts'
 import { isOn, parseNodes } from './config.ts'
 import { connected, ruleFaults } from './feasibility.ts'
 

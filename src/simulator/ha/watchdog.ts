@@ -1,5 +1,5 @@
 /** A node's watchdog. Each daemon that has opened it must update it every minute, or the node is reset. */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 
 const TIMEOUT_SECONDS = 60
 

@@ -7,7 +7,7 @@ import {
   type SimCluster,
   type SimNode,
   seesOnline,
-} from '../model.ts'
+} from '../model/model.ts'
 import { daemonPid, type LogMessage, writeLog } from './journal.ts'
 import { datedAt } from './system-messages.ts'
 

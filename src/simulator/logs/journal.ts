@@ -1,6 +1,7 @@
 /** The systemd journal of a node. It is plain data, so it outlives a reboot and is saved with the cluster. */
-import type { NodeContext, SimNode } from '../model.ts'
-import { sha1Hex } from '../random.ts'
+
+import { sha1Hex } from '../base/random.ts'
+import type { NodeContext, SimNode } from '../model/model.ts'
 import { recurringMessages } from './recurring.ts'
 
 export interface LogMessage {

@@ -1,5 +1,5 @@
 /** Times as a node writes and reads them: in its own time zone. */
-import { logTime } from '../tasks.ts'
+import { logTime } from '../system/tasks.ts'
 
 /** Seconds that the time zone is ahead of UTC at that moment. */
 export function utcOffset(timezone: string, seconds: number): number {

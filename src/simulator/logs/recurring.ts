@@ -1,5 +1,5 @@
 /** Messages that a node writes again and again: those of cron, and of a network card that hangs. */
-import type { SimNode } from '../model.ts'
+import type { SimNode } from '../model/model.ts'
 import type { LogMessage } from './journal.ts'
 import { CARD_HANG } from './kernel-messages.ts'
 

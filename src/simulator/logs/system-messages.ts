@@ -1,6 +1,7 @@
 /** What systemd and the watchdog log when a node boots, shuts down or is fenced. Proxmox VE 7 has systemd 247. */
+
+import { isPve9, type NodeContext, type SimCluster } from '../model/model.ts'
 import { runningKernel } from '../model/packages.ts'
-import { isPve9, type NodeContext, type SimCluster } from '../model.ts'
 import { beginBoot, daemonPid, type LogMessage, writeLog } from './journal.ts'
 import { kernel } from './kernel-messages.ts'
 

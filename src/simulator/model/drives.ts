@@ -1,7 +1,7 @@
 /** Drives and network cards in the configuration of a guest. */
-import { fail } from '../fault.ts'
-import { parseProperties, printProperties } from '../properties.ts'
-import { formatSize, parseSize } from '../sizes.ts'
+import { fail } from '../base/fault.ts'
+import { parseProperties, printProperties } from '../base/properties.ts'
+import { formatSize, parseSize } from '../base/sizes.ts'
 import type { ConfigKeys } from './guests.ts'
 
 export interface Drive {

@@ -1,8 +1,9 @@
 /** The file systems inside guests. Their figures are invented. */
-import type { SimCluster } from '../model.ts'
-import { GIB } from '../sizes.ts'
+
+import { GIB } from '../base/sizes.ts'
 import { isCdrom, listDisks, sizeOfDrive } from './drives.ts'
 import type { GuestConfig } from './guests.ts'
+import type { SimCluster } from './model.ts'
 
 export interface GuestFileSystem {
   mountpoint: string

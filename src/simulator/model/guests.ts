@@ -1,8 +1,9 @@
 /** VMs and containers: their configuration files and their processes. */
-import type { LoadChange } from '../load.ts'
-import type { ClusterConfig, SimCluster, SimNode } from '../model.ts'
-import { nodeByName } from '../model.ts'
+
 import type { GuestFileSystem } from './file-systems.ts'
+import type { LoadChange } from './load.ts'
+import type { ClusterConfig, SimCluster, SimNode } from './model.ts'
+import { nodeByName } from './model.ts'
 
 export type GuestType = 'qemu' | 'lxc'
 

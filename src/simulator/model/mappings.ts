@@ -1,7 +1,8 @@
 /** Resource mappings: one name for a device or folder that some nodes have. */
-import type { ClusterConfig } from '../model.ts'
-import { parseProperties } from '../properties.ts'
+
+import { parseProperties } from '../base/properties.ts'
 import type { GuestConfig } from './guests.ts'
+import type { ClusterConfig } from './model.ts'
 
 export interface Mapping {
   type: 'usb' | 'pci' | 'dir'

@@ -1,5 +1,5 @@
 /** The packages of a node that differ from a new installation, and the kernel that it runs. */
-import type { SimCluster, SimNode } from '../model.ts'
+import type { SimCluster, SimNode } from './model.ts'
 
 export interface PackageUpdate {
   name: string

@@ -2,9 +2,10 @@
  * ZFS replication. The jobs have no schedule here: a replica is brought up to date when its guest changes the node, which is
  * the only time that it is used.
  */
-import { type ClusterConfig, nodeByName, type SimCluster } from '../model.ts'
+
 import { type DriveEntry, isCloudinit, listDisks, listUnusedDisks } from './drives.ts'
 import type { GuestConfig } from './guests.ts'
+import { type ClusterConfig, nodeByName, type SimCluster } from './model.ts'
 
 /** A section of replication.cfg, and the state of its job. */
 export interface ReplicationJob {

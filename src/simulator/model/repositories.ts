@@ -1,5 +1,5 @@
 /** Proxmox's repositories, by their handle: `enterprise`, or `ceph-squid-enterprise` for the same channel of Ceph. */
-import type { SimCluster, SimNode } from '../model.ts'
+import type { SimCluster, SimNode } from './model.ts'
 
 const CHANNEL_NAMES: Record<string, string> = {
   enterprise: 'Enterprise',

@@ -1,8 +1,9 @@
 /** storage.cfg, and the disks and servers behind it. */
-import type { NodeContext, SimCluster, SimNode } from '../model.ts'
-import { viewOf } from '../model.ts'
+
 import { listUsedStorages } from './drives.ts'
 import type { ConfigKeys, GuestProcess } from './guests.ts'
+import type { NodeContext, SimCluster, SimNode } from './model.ts'
+import { viewOf } from './model.ts'
 
 /** A section of storage.cfg. */
 export interface StorageEntry {

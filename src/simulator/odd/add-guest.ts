@@ -1,9 +1,9 @@
+import { GIB } from '../base/sizes.ts'
 import { launch } from '../endpoints/qemu/qemu-process.ts'
 import { activate, requireEnabledStorage, splitVolid } from '../endpoints/storage/storage-access.ts'
 import { listDisks, listUnusedDisks, sizeOfDrive } from '../model/drives.ts'
 import { type ConfigKeys, formatSid, type GuestConfig } from '../model/guests.ts'
-import { type NodeContext, nodeByName, type SimCluster } from '../model.ts'
-import { GIB } from '../sizes.ts'
+import { type NodeContext, nodeByName, type SimCluster } from '../model/model.ts'
 
 interface NewGuest {
   vmid: number

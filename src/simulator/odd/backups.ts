@@ -1,7 +1,7 @@
+import { GIB } from '../base/sizes.ts'
 import type { ConfigKeys, GuestConfig } from '../model/guests.ts'
+import type { SimCluster } from '../model/model.ts'
 import type { Volume } from '../model/storages.ts'
-import type { SimCluster } from '../model.ts'
-import { GIB } from '../sizes.ts'
 import { addGuest } from './add-guest.ts'
 
 const DAY_SECONDS = 86_400

@@ -1,7 +1,8 @@
 /** Drives that are no ordinary volumes of their guest, or whose configuration says less than usual. */
+
+import { GIB } from '../base/sizes.ts'
 import { requireVolume } from '../endpoints/storage/storage-access.ts'
-import type { SimCluster } from '../model.ts'
-import { GIB } from '../sizes.ts'
+import type { SimCluster } from '../model/model.ts'
 import { addGuest } from './add-guest.ts'
 
 const node = 'pve2'

@@ -1,4 +1,4 @@
-import type { SimCluster } from '../model.ts'
+import type { SimCluster } from '../model/model.ts'
 import { addGuest } from './add-guest.ts'
 
 /** An HA guest without failback, in a restricted group that prefers another node. On 9 the upgrade has renamed the group. */

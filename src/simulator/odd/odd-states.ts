@@ -1,4 +1,4 @@
-import type { SimCluster } from '../model.ts'
+import type { SimCluster } from '../model/model.ts'
 import { addOddBackups } from './backups.ts'
 import { addGuestsOnFiles, addOddDisks } from './disks.ts'
 import { addOddHaStates } from './ha.ts'

@@ -1,7 +1,8 @@
 /** Guests that can start on other nodes without shared disks, and guests that cannot although their disks are shared. */
+
+import { GIB } from '../base/sizes.ts'
+import type { SimCluster } from '../model/model.ts'
 import { syncReplicas } from '../model/replication.ts'
-import type { SimCluster } from '../model.ts'
-import { GIB } from '../sizes.ts'
 import { addGuest } from './add-guest.ts'
 
 export function addReplicatedGuests(sim: SimCluster): void {

@@ -1,5 +1,5 @@
 /** Proxmox's named formats and its errors about them. */
-import { splitList } from '../properties.ts'
+import { splitList } from '../base/properties.ts'
 import { ADDRESS_FORMATS, checkBy, checkPattern, type FormatCheck } from './addresses.ts'
 
 /** Of all versions from 7.2 to 9.2. */

@@ -1,9 +1,9 @@
 /** The programs in a node's terminal. Their output without faults is recorded in test/recordings/operations/term.jsonl.gz. */
 import { installCeph } from '../ceph/install.ts'
+import { isRunning, type NodeContext } from '../model/model.ts'
 import { endAbandonedDpkg, type UpdatedPackage, unconfiguredPackages } from '../model/packages.ts'
 import { refreshErrors, replaceCephRepository } from '../model/repositories.ts'
-import { isRunning, type NodeContext } from '../model.ts'
-import { startTask } from '../tasks.ts'
+import { startTask } from '../system/tasks.ts'
 
 export interface Console extends NodeContext {
   print(text: string): void

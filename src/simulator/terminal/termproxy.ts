@@ -1,11 +1,11 @@
 /** The terminal of a node: a task that waits for one WebSocket. Recorded in test/recordings/operations/term.jsonl.gz. */
 import { on, once } from 'node:events'
 import type { WebSocket } from 'ws'
-import { fail, PveFault } from '../fault.ts'
-import { clusterNodes, reaches, type SimNode } from '../model.ts'
-import { authId } from '../permissions.ts'
-import type { Context, Json, Routes } from '../router.ts'
-import { isTaskRunning, type TaskHandle } from '../tasks.ts'
+import { fail, PveFault } from '../base/fault.ts'
+import { clusterNodes, reaches, type SimNode } from '../model/model.ts'
+import { authId } from '../requests/permissions.ts'
+import type { Context, Json, Routes } from '../requests/router.ts'
+import { isTaskRunning, type TaskHandle } from '../system/tasks.ts'
 import { type Console, runCephInstall, runShell, runUpgrade } from './programs.ts'
 
 export const routes: Routes = {

@@ -1,7 +1,8 @@
 /** A UPS that feeds all nodes: its mains, and a battery that drains and charges. */
-import type { SimCluster } from '../model.ts'
-import { cutPower } from '../power.ts'
-import { isUpsEmpty, type SimUps } from './model.ts'
+
+import { cutPower } from '../endpoints/nodes/node-power.ts'
+import type { SimCluster } from '../model/model.ts'
+import { isUpsEmpty, type SimUps } from '../model/ups.ts'
 
 /** The share of the full load that the UPS itself and the switch draw when all nodes are off. */
 const IDLE_LOAD = 0.1

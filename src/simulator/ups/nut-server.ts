@@ -2,9 +2,9 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
-import type { SimCluster } from '../model.ts'
+import type { SimCluster } from '../model/model.ts'
+import { isUpsEmpty, type SimUps, type UpsSettings } from '../model/ups.ts'
 import { changeUps, measureUps, runUps, type UpsChange } from './battery.ts'
-import { isUpsEmpty, type SimUps, type UpsSettings } from './model.ts'
 
 export interface RunningUps {
   address: { host: string; port: number }

@@ -2,12 +2,12 @@ import { expect, onTestFinished } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { argumentHelp } from '../../../src/chat/discord/argument-help.ts'
 import { connectDiscord, type DiscordConnection, discordMembership } from '../../../src/chat/discord/discord.ts'
-import type { Click, TypedLine } from '../../../src/core/events.ts'
 import type { Message } from '../../../src/core/message.ts'
 import type { ProxmoxPort } from '../../../src/core/ports.ts'
 import { Access } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { deliveryErrors } from '../../../src/engine/messaging/delivery.ts'
+import type { Click, TypedLine } from '../../../src/orders/events.ts'
 import { type DiscordStandIn, type DiscordStandInOptions, startDiscord } from '../../stand-ins/discord/index.ts'
 
 export const catalogue = await loadCatalogue()

@@ -1,6 +1,6 @@
 import type { SetupFlags } from '../../../src/app/wizard/context.ts'
-import { tryReadLine } from '../../../src/core/orders/read-order.ts'
-import { assignArguments } from '../../../src/core/parsing/parse.ts'
+import { tryReadLine } from '../../../src/orders/read-order.ts'
+import { assignArguments } from '../../../src/syntax/parse.ts'
 import { buttonsIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { DiscordMessage } from '../../stand-ins/discord/transcript.ts'
 import { fields, string } from '../../stand-ins/slack/fields.ts'

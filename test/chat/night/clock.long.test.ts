@@ -1,5 +1,5 @@
 import { describe, type TestContext, test } from 'vitest'
-import { cutPower, powerOn } from '../../../src/simulator/power.ts'
+import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { until } from '../../until.ts'
 import { type Chat, openDiscord, openSlack, type Shown } from './chats.ts'
 import { GuidedInstallation, waitFor } from './guided-installation.ts'

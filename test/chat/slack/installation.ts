@@ -1,6 +1,6 @@
-import { startBot } from '../../../src/app/bot.ts'
+import { startBot } from '../../../src/app/bot/bot.ts'
 import { localMembership } from '../../../src/app/membership.ts'
-import { startWorker } from '../../../src/app/worker.ts'
+import { startWorker } from '../../../src/app/worker/worker.ts'
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
 import type { TestInstallation } from '../../fixtures/test-installation.ts'

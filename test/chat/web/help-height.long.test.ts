@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { spellMessage } from '../../../src/core/spanish/spell-message.ts'
+import { spellMessage } from '../../../src/syntax/spell-message.ts'
 import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
 import { PageFixture } from './page-fixture.ts'

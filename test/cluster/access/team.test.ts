@@ -1,8 +1,8 @@
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
 import { buildRoster, type Member } from '../../../src/cluster/access/team-record.ts'
-import { stillAllowed } from '../../../src/core/orders/rights.ts'
 import { Access } from '../../../src/core/roles.ts'
 import { chainAt } from '../../../src/features/incidents/oncall/rotation.ts'
+import { stillAllowed } from '../../../src/orders/rights.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { memoryTeam } from '../../commands/fixtures/memory-oncall.ts'
 

@@ -1,7 +1,7 @@
 /** examples/ceph.yaml with a real worker process, whose watcher reports the failure of a node. */
 import { expect, onTestFinished, test } from 'vitest'
 import { labBlueprints } from '../../../src/features/blueprints/blueprint-files.ts'
-import { cutPower, powerOn } from '../../../src/simulator/power.ts'
+import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 
 const withinMs = 120_000

@@ -7,8 +7,8 @@ import { judgeCardSpeed, usableBytes } from '../../../src/cluster/ceph/setup/siz
 import type { SurveyedNode } from '../../../src/cluster/ceph/setup/survey.ts'
 import { fillPool, insertDisk, pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { installCeph } from '../../../src/simulator/ceph/install.ts'
-import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
-import { cutPower } from '../../../src/simulator/power.ts'
+import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 

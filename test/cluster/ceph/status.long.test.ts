@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { fillPool, pullDisk, setMonitorBlocked } from '../../../src/simulator/ceph/controls.ts'
-import { cutPower } from '../../../src/simulator/power.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { configOfFile } from '../../../src/cluster/guests/config/file.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { ownerInName } from '../../../src/cluster/guests/disks/disk-facts.ts'
-import { findStartBlockers } from '../../../src/cluster/ha/prediction/start-blockers.ts'
-import type { StartFacts } from '../../../src/cluster/ha/prediction/start-facts.ts'
+import { findStartBlockers } from '../../../src/cluster/guests/start-blockers.ts'
+import type { StartFacts } from '../../../src/cluster/guests/start-facts.ts'
 
 test.each([
   [

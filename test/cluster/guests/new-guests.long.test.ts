@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { fail } from '../../../src/simulator/fault.ts'
+import { fail } from '../../../src/simulator/base/fault.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 import { type RunningQuorum, startQuorum } from './running-quorum.ts'

@@ -1,5 +1,5 @@
 import { localMembership } from '../../../src/app/membership.ts'
-import { startWorker } from '../../../src/app/worker.ts'
+import { startWorker } from '../../../src/app/worker/worker.ts'
 import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'

@@ -1,10 +1,10 @@
 /** The main job on `test`, beside a running cluster `main` with the same cluster name, node names and VMIDs. */
 import { expect, test } from 'vitest'
 import { localMembership } from '../../../src/app/membership.ts'
-import { startWorker } from '../../../src/app/worker.ts'
+import { startWorker } from '../../../src/app/worker/worker.ts'
 import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
-import { cutPower } from '../../../src/simulator/power.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { RedfishStandIn } from '../../features/drills/redfish-stand-in.ts'

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { GiB } from '../../../src/core/args.ts'
-import { cutPower } from '../../../src/simulator/power.ts'
+import { GiB } from '../../../src/core/values/args.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 

@@ -1,10 +1,11 @@
 /** The site on which the recordings were made: three small hosts pve1-3 on 10.99.0.0/24, a directory storage shared by all. */
-import { formCluster, introduceHosts, makeHost } from '../../../src/simulator/hosts.ts'
+
 import type { GuestConfig } from '../../../src/simulator/model/guests.ts'
-import type { ClusterConfig, SimCluster, SimNode } from '../../../src/simulator/model.ts'
+import type { ClusterConfig, SimCluster, SimNode } from '../../../src/simulator/model/model.ts'
 import type { HostIdentity, ScenarioSetup } from '../../../src/simulator/scenarios.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
-import { parseUpid } from '../../../src/simulator/tasks.ts'
+import { formCluster, introduceHosts, makeHost } from '../../../src/simulator/system/hosts.ts'
+import { parseUpid } from '../../../src/simulator/system/tasks.ts'
 import type { Recording } from '../../simulator/replay.ts'
 
 const GIB = 1024 ** 3

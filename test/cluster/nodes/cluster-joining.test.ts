@@ -1,5 +1,6 @@
 /** What is checked before a join, and how messages of a failed join are explained. */
 import { describe, expect, test } from 'vitest'
+import { isInNetwork } from '../../../src/cluster/hosts/ipv4.ts'
 import { refuseOtherClock } from '../../../src/cluster/nodes/membership/join-facts.ts'
 import {
   chooseLinks,
@@ -10,9 +11,8 @@ import {
   type TargetCluster,
   wrongHostsEntry,
 } from '../../../src/cluster/nodes/membership/join-rules.ts'
-import { isInNetwork } from '../../../src/cluster/nodes/network/ipv4.ts'
 import { Refused } from '../../../src/core/errors.ts'
-import { toMessageError } from '../../../src/core/refusal.ts'
+import { toMessageError } from '../../../src/syntax/refusal.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
 

@@ -1,7 +1,7 @@
 /** What the card says when a change of a node fails halfway. */
 import { expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { cutPower, powerOn } from '../../../src/simulator/power.ts'
+import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { openSituation, type SituationName } from '../../proof/situations.ts'
 
 async function open(situation: SituationName) {

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { readNodeState } from '../../../src/cluster/nodes/node-state.ts'
+import { readNodeState } from '../../../src/cluster/hosts/node-state.ts'
 import type { Message } from '../../../src/core/message.ts'
-import { removeMember } from '../../../src/simulator/join.ts'
-import { pasteLine } from '../../../src/simulator/paste.ts'
-import { cutNetwork, cutPower, powerOn, shutDown } from '../../../src/simulator/power.ts'
+import { cutNetwork, cutPower, powerOn, shutDown } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { removeMember } from '../../../src/simulator/system/join.ts'
+import { pasteLine } from '../../../src/simulator/system/paste.ts'
 import { done, fieldOf, openHaHarness, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
 

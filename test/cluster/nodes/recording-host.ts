@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { createServer, type Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
-import type { NodeCertificate } from '../../../src/simulator/model.ts'
-import { makeAuthority, makeNodeCertificate } from '../../../src/simulator/pki.ts'
+import type { NodeCertificate } from '../../../src/simulator/model/model.ts'
+import { makeAuthority, makeNodeCertificate } from '../../../src/simulator/system/pki.ts'
 
 /** A certificate such as Proxmox VE generates for a node. */
 export async function makeHostCertificate(name: string): Promise<NodeCertificate> {

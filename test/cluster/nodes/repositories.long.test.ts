@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { judgeRepositories } from '../../../src/cluster/nodes/packages/repositories.ts'
+import { judgeRepositories } from '../../../src/cluster/hosts/packages/repositories.ts'
 import { warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { openOutdatedCluster } from '../../features/updates/cluster.ts'
 import type { ProofInstallation } from '../../proof/proof-installation.ts'

@@ -1,9 +1,9 @@
 /** Storages added by real jobs on a real Redis: what was typed, planned and confirmed, on the simulated cluster. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Refused } from '../../../src/core/errors.ts'
-import { toMessageError } from '../../../src/core/refusal.ts'
 import type { Worker } from '../../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
+import { toMessageError } from '../../../src/syntax/refusal.ts'
 import { CommandHarness, catalogue, words } from '../../commands/fixtures/harness.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { type Order as Ordered, toyInstallation } from '../../fixtures/toy-installation.ts'

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { readLine } from '../../../src/core/orders/read-order.ts'
-import { findAtObstacle } from '../../../src/core/parsing/at-argument.ts'
-import { complete } from '../../../src/core/parsing/complete.ts'
-import { assignArguments } from '../../../src/core/parsing/parse.ts'
-import { spellLine } from '../../../src/core/spanish/spell-line.ts'
+import { readLine } from '../../../src/orders/read-order.ts'
+import { findAtObstacle } from '../../../src/syntax/at-argument.ts'
+import { complete } from '../../../src/syntax/complete.ts'
+import { assignArguments } from '../../../src/syntax/parse.ts'
+import { spellLine } from '../../../src/syntax/spell-line.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 
 function read(line: string) {

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { withHintButtons } from '../../../src/core/cards/hint-buttons.ts'
-import type { TypedLine } from '../../../src/core/events.ts'
-import { readLine, readOrder } from '../../../src/core/orders/read-order.ts'
-import { writeDueMoment } from '../../../src/core/parsing/values/due-moment.ts'
+import { writeDueMoment } from '../../../src/core/values/due-moment.ts'
+import { withHintButtons } from '../../../src/dialog/cards/hint-buttons.ts'
+import type { TypedLine } from '../../../src/orders/events.ts'
+import { readLine, readOrder } from '../../../src/orders/read-order.ts'
 import { prepareExamples } from '../../commands/fixtures/example-cluster.ts'
 import { CommandHarness, catalogue, words } from '../../commands/fixtures/harness.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { interpret } from '../../../src/core/resolver/interpret.ts'
+import { interpret } from '../../../src/dialog/resolver/interpret.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from '../resolver/inventory.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Language } from '../../../src/core/language.ts'
-import { findDueMoment, writeDueMoment } from '../../../src/core/parsing/values/due-moment.ts'
+import { findDueMoment, writeDueMoment } from '../../../src/core/values/due-moment.ts'
 
 /** Saturday, 26 December 2026, 15:00 in Guayaquil. */
 const saturdayAfternoon = '2026-12-26T20:00:00Z'

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { tryReadLine } from '../../../src/core/orders/read-order.ts'
-import { readArguments } from '../../../src/core/parsing/parse.ts'
+import { tryReadLine } from '../../../src/orders/read-order.ts'
+import { readArguments } from '../../../src/syntax/parse.ts'
 import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
 
 let harness: CommandHarness

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { languageOfLine, readLine } from '../../../src/core/orders/read-order.ts'
-import { interpret } from '../../../src/core/resolver/interpret.ts'
+import { interpret } from '../../../src/dialog/resolver/interpret.ts'
+import { languageOfLine, readLine } from '../../../src/orders/read-order.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from './inventory.ts'
 

@@ -1,4 +1,4 @@
-import type { Inventory, NamedGuest } from '../../../src/core/resolver/things.ts'
+import type { Inventory, NamedGuest } from '../../../src/dialog/resolver/things.ts'
 
 const guest = (vmid: number, name: string, node: string, more: Partial<NamedGuest> = {}): NamedGuest => ({
   vmid,

@@ -1,5 +1,5 @@
-import { interpret } from '../../../src/core/resolver/interpret.ts'
-import { wordingsOf } from '../../../src/core/resolver/phrase-index.ts'
+import { interpret } from '../../../src/dialog/resolver/interpret.ts'
+import { wordingsOf } from '../../../src/dialog/resolver/phrase-index.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from './inventory.ts'
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
+import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { type StepHooks, startGuestWorker } from '../../fixtures/toy-workers.ts'

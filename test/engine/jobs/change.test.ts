@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
-import { known } from '../../../src/core/evidence/observed.ts'
+import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
-import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
+import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { fastClock, toyInstallation } from '../../fixtures/toy-installation.ts'
 

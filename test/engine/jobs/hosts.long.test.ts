@@ -1,7 +1,7 @@
 /** Jobs on hosts, killed at every step: real Redis, the simulated cluster, one world for all. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { SimEvent, SimNode } from '../../../src/simulator/model.ts'
-import { cutNetwork, cutPower, healNetwork, powerOn } from '../../../src/simulator/power.ts'
+import { cutNetwork, cutPower, healNetwork, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import type { SimEvent, SimNode } from '../../../src/simulator/model/model.ts'
 import { openHaHarness } from '../../commands/fixtures/ha-harness.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { simInstallation } from '../../fixtures/sim-installation.ts'

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
 import { Refused, Unavailable } from '../../../src/core/errors.ts'
-import { known, unobserved } from '../../../src/core/evidence/observed.ts'
+import { known, unobserved } from '../../../src/core/observed.ts'
 import { attemptsAllowed, type JobEvent, type JobState, transition } from '../../../src/engine/jobs/job-state.ts'
 
 const refused = new Refused('no-space')

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { z } from 'zod'
 import { Refused } from '../../../src/core/errors.ts'
-import { known } from '../../../src/core/evidence/observed.ts'
+import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'

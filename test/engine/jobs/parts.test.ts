@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
-import { known } from '../../../src/core/evidence/observed.ts'
+import { known } from '../../../src/core/observed.ts'
 import { defineWorker, type Worker } from '../../../src/core/worker.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Refused } from '../../../src/core/errors.ts'
 import { waitFor } from '../../../src/engine/jobs/wait-for.ts'
-import { PveError, Unreachable } from '../../../src/proxmox/errors.ts'
+import { PveError, Unreachable } from '../../../src/proxmox/errors/errors.ts'
 
 const call = { method: 'GET', path: '/nodes/pve1/time' } as const
 const answered = (status: number, text: string) =>

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { forPeople, type Message, withTextForPrograms } from '../../../src/core/message.ts'
-import { readLine } from '../../../src/core/orders/read-order.ts'
+import { readLine } from '../../../src/orders/read-order.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { type AcceptedDifference, acceptedDifferences, releases } from './releases/accepted-differences.ts'
 import { askAll, openExampleCluster, type Recording, readRecording } from './releases/answers.ts'

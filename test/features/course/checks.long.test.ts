@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import type { StartingStep } from '../../../src/features/course/classroom/starting-state.ts'
 import { readBuiltInLessons } from '../../../src/features/course/lessons/lesson-folder.ts'
 import { call, createVm, startVm } from '../../../src/features/course/starting-steps.ts'
-import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
-import { formCluster } from '../../../src/simulator/hosts.ts'
+import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
+import { formCluster } from '../../../src/simulator/system/hosts.ts'
 import { openTask } from './lesson-cluster.ts'
 
 const open = (id: string, askedNodeIndex = 0) =>

@@ -11,7 +11,7 @@ import { everyPrivilege, needsOf } from '../../../src/core/needs.ts'
 import { type PrivateRedis, startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import type { Check } from '../../../src/features/doctor/port.ts'
-import type { ClusterConfig } from '../../../src/simulator/model.ts'
+import type { ClusterConfig } from '../../../src/simulator/model/model.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
 import { Shell } from '../../fixtures/pveum.ts'
 

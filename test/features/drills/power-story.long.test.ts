@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { cutPower, powerOn } from '../../../src/simulator/power.ts'
+import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { RedfishStandIn } from './redfish-stand-in.ts'
 import { DrillWorld, hasAction } from './world.ts'
 

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { createServer, type Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
-import { makeAuthority, makeNodeCertificate } from '../../../src/simulator/pki.ts'
+import { makeAuthority, makeNodeCertificate } from '../../../src/simulator/system/pki.ts'
 
 const systems = '/redfish/v1/Systems'
 const system = `${systems}/System.Embedded.1`

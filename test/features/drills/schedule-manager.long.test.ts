@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { AuditEntry } from '../../../src/core/audit.ts'
-import { parseSchedule } from '../../../src/core/cron.ts'
-import type { OrderedJob } from '../../../src/core/orders/order.ts'
+import type { OrderedJob } from '../../../src/core/order.ts'
+import { parseSchedule } from '../../../src/core/values/cron.ts'
 import { nextTime } from '../../../src/engine/store/queues.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import {

@@ -1,10 +1,10 @@
 /** What a drill, or the shutdown of a node, may claim in the end. The job runner is real, and there is no watcher. */
 import { expect, test } from 'vitest'
 import type { DrillReport } from '../../../src/features/drills/report/report.ts'
-import { PveFault } from '../../../src/simulator/fault.ts'
+import { PveFault } from '../../../src/simulator/base/fault.ts'
+import { cutNetwork, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { haltVm } from '../../../src/simulator/faults/guest-faults.ts'
-import { nodeByName } from '../../../src/simulator/model.ts'
-import { cutNetwork, powerOn } from '../../../src/simulator/power.ts'
+import { nodeByName } from '../../../src/simulator/model/model.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { openSimulator, textOf } from '../power/shutdown/site.ts'
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { Dispatch } from '../../../src/core/dispatch.ts'
+import { Dispatch } from '../../../src/dialog/dispatch.ts'
 import { postBrief } from '../../../src/features/health/brief.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 

@@ -1,9 +1,9 @@
 import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
 import { fillFileSystem } from '../../../src/simulator/model/file-systems.ts'
+import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import type { DiskPool } from '../../../src/simulator/model/storages.ts'
-import type { SimCluster } from '../../../src/simulator/model.ts'
-import { Reply } from '../../../src/simulator/router.ts'
+import { Reply } from '../../../src/simulator/requests/router.ts'
 import {
   addBackup,
   addBareVm,

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
-import { classifySmartHealth } from '../../../src/cluster/nodes/smart.ts'
+import { classifySmartHealth } from '../../../src/cluster/hosts/smart.ts'
 import type { JobView } from '../../../src/core/worker.ts'
 import { maxBackupAgeDays } from '../../../src/features/health/backup-age.ts'
 import { parseBriefTime } from '../../../src/features/health/brief-time.ts'

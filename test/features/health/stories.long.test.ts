@@ -1,7 +1,7 @@
 import { Redis } from 'ioredis'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { localMembership } from '../../../src/app/membership.ts'
-import { startWorker } from '../../../src/app/worker.ts'
+import { startWorker } from '../../../src/app/worker/worker.ts'
 import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { openQueue } from '../../../src/engine/store/queues.ts'
 import { checkInBackground } from '../../../src/features/health/background.ts'

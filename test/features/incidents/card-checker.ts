@@ -1,6 +1,6 @@
 import type { Message } from '../../../src/core/message.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
-import { isQuorate, isRunning, nodeByName } from '../../../src/simulator/model.ts'
+import { isQuorate, isRunning, nodeByName } from '../../../src/simulator/model/model.ts'
 import type { LabGuest, OutageLab } from './outage-lab.ts'
 
 /** An open card may lag by this much: corosync notices a loss after 7 s, then come a poll and a reading of the guests. */

@@ -3,7 +3,7 @@ import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import { findIncidentFor, groupingRules } from '../../../src/features/incidents/grouping.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
-import { severityOf } from '../../../src/features/incidents/severity.ts'
+import { severityOf } from '../../../src/features/watch/severity.ts'
 
 const began = Date.parse('2026-01-01T00:00:00Z')
 const context = {

@@ -11,7 +11,7 @@ import {
   shutDownFromInside,
 } from '../../../src/simulator/faults/guest-faults.ts'
 import { freeStorage } from '../../../src/simulator/faults/storage-faults.ts'
-import type { SimCluster } from '../../../src/simulator/model.ts'
+import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { simInstallation } from '../../fixtures/sim-installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'

@@ -13,7 +13,7 @@ import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import type { Window } from '../../../src/features/incidents/oncall/oncall.ts'
 import { pagerDue } from '../../../src/features/incidents/oncall/pager-sync.ts'
 import { pagesDue } from '../../../src/features/incidents/oncall/paging.ts'
-import { type Severities, severityOf } from '../../../src/features/incidents/severity.ts'
+import { type Severities, severityOf } from '../../../src/features/watch/severity.ts'
 import type { StorageOnNode } from '../../../src/proxmox/port.ts'
 import { en } from '../../../src/text/en.ts'
 

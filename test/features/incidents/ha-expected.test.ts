@@ -8,7 +8,7 @@ import {
   type PendingProblem,
   separateExpected,
 } from '../../../src/features/incidents/separate-expected.ts'
-import { severityOf } from '../../../src/features/incidents/severity.ts'
+import { severityOf } from '../../../src/features/watch/severity.ts'
 
 /** A job on a cluster, and what becomes of events while it runs. Times are seconds. */
 class RunningJob {

@@ -7,7 +7,7 @@ import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import { endsFault } from '../../../src/features/incidents/faults/guest-fault.ts'
 import type { Incident, PersonAction } from '../../../src/features/incidents/incidents.ts'
 import { refreshIncident } from '../../../src/features/incidents/refresh-incident.ts'
-import { severityOf } from '../../../src/features/incidents/severity.ts'
+import { severityOf } from '../../../src/features/watch/severity.ts'
 
 /** What can happen next: events, an action of a person, or a refresh without events. */
 type Step =

@@ -5,7 +5,7 @@ import type { ObservedGuest } from '../../../src/features/incidents/affected.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import type { Incident, PersonAction } from '../../../src/features/incidents/incidents.ts'
 import { type Observation, refreshIncident } from '../../../src/features/incidents/refresh-incident.ts'
-import { type Severities, severityOf } from '../../../src/features/incidents/severity.ts'
+import { type Severities, severityOf } from '../../../src/features/watch/severity.ts'
 
 const began = Date.parse('2026-01-01T00:00:00Z')
 const at = (seconds: number) => new Date(began + seconds * 1000).toISOString()

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { pushTitleOf } from '../../../src/core/cards/push.ts'
 import { fillPool } from '../../../src/simulator/ceph/controls.ts'
-import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
+import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { OutageLab } from './outage-lab.ts'
 
 async function startLab(node: string): Promise<OutageLab> {

@@ -1,11 +1,12 @@
 /** A small site with VMs and containers, watched by the real poller and incident code, and the calls with which people use it. */
+
+import { GIB } from '../../../src/simulator/base/sizes.ts'
 import { stallStatistics } from '../../../src/simulator/faults/stalled-statistics.ts'
 import type { GuestConfig } from '../../../src/simulator/model/guests.ts'
-import { nodeByName, type SimCluster } from '../../../src/simulator/model.ts'
+import { nodeByName, type SimCluster } from '../../../src/simulator/model/model.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
-import type { Method } from '../../../src/simulator/router.ts'
-import { GIB } from '../../../src/simulator/sizes.ts'
-import { hasFailed, isTaskRunning, type TaskRecord } from '../../../src/simulator/tasks.ts'
+import type { Method } from '../../../src/simulator/requests/router.ts'
+import { hasFailed, isTaskRunning, type TaskRecord } from '../../../src/simulator/system/tasks.ts'
 import { OutageLab } from './outage-lab.ts'
 
 export const vmids = {

@@ -1,7 +1,7 @@
 /** What people and schedules do with guests on an ordinary day. Each piece of work leaves the same guests running. */
 import { rebootFromInside, shutDownFromInside } from '../../../src/simulator/faults/guest-faults.ts'
-import { nodeByName } from '../../../src/simulator/model.ts'
-import { startTask } from '../../../src/simulator/tasks.ts'
+import { nodeByName } from '../../../src/simulator/model/model.ts'
+import { startTask } from '../../../src/simulator/system/tasks.ts'
 import { desktops, type OrdinarySite, vmids } from './ordinary-site.ts'
 
 export type Work = (site: OrdinarySite) => Promise<void>

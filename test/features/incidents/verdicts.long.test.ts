@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { VerdictPoster } from '../../../src/features/incidents/verdicts/verdict-poster.ts'
-import { fail } from '../../../src/simulator/fault.ts'
+import { fail } from '../../../src/simulator/base/fault.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { splitMoments } from '../../../src/core/time.ts'
 import { postBrief } from '../../../src/features/health/brief.ts'
-import { cutPower } from '../../../src/simulator/power.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { makeShutdownRecord } from './shutdown-records.ts'
 

@@ -1,8 +1,8 @@
 /** Three nodes with Ceph and twelve guests, and a witness of what really happens to them. */
-import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
+import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { setQmpStatus } from '../../../src/simulator/endpoints/qemu/qemu-process.ts'
 import { type ConfigKeys, findProcess, type GuestChange } from '../../../src/simulator/model/guests.ts'
-import { nodeByName, type SimCluster } from '../../../src/simulator/model.ts'
+import { nodeByName, type SimCluster } from '../../../src/simulator/model/model.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 
 interface SiteGuest {

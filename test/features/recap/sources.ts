@@ -6,7 +6,7 @@ import { buildRecap } from '../../../src/features/recap/build-recap.ts'
 import type { Sources } from '../../../src/features/recap/read-sources.ts'
 import { type CardOptions, recapCard } from '../../../src/features/recap/recap-card.ts'
 import type { Guest, Node, Task } from '../../../src/proxmox/port.ts'
-import { parseUpid } from '../../../src/proxmox/tasks/upid.ts'
+import { parseUpid } from '../../../src/proxmox/replies/upid.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
 

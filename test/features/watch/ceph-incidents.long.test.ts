@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest'
 import type { Impact } from '../../../src/cluster/ha/prediction/impact.ts'
 import { expectNodeLoss, separateExpected } from '../../../src/features/incidents/separate-expected.ts'
 import { fillPool, pullDisk, reinsertDisk } from '../../../src/simulator/ceph/controls.ts'
-import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
+import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { OutageLab } from '../incidents/outage-lab.ts'
 
 let lab: OutageLab

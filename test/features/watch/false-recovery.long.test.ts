@@ -1,7 +1,7 @@
 /** Failures in which Proxmox's lists say that all is well, and moves that look like failures. */
 import { describe, expect, test } from 'vitest'
 import { setMonitorBlocked } from '../../../src/simulator/ceph/controls.ts'
-import { addCeph, addCephGuests } from '../../../src/simulator/ceph/scenario.ts'
+import { addCeph, addCephGuests } from '../../../src/simulator/ceph-scenario.ts'
 import { crashGuest, haltVm } from '../../../src/simulator/faults/guest-faults.ts'
 import { type LabGuest, OutageLab } from '../incidents/outage-lab.ts'
 

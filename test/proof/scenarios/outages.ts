@@ -1,5 +1,5 @@
-import type { SimNode } from '../../../src/simulator/model.ts'
-import { createRandom, type Random } from '../../../src/simulator/random.ts'
+import { createRandom, type Random } from '../../../src/simulator/base/random.ts'
+import type { SimNode } from '../../../src/simulator/model/model.ts'
 import { CardChecker } from '../../features/incidents/card-checker.ts'
 import { type Fault, type LabGuest, OutageLab } from '../../features/incidents/outage-lab.ts'
 import type { Scenario } from '../scenario.ts'

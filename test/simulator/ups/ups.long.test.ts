@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { readNutUps } from '../../../src/features/power/nut/client.ts'
-import { cutPower } from '../../../src/simulator/power.ts'
-import type { UpsSettings } from '../../../src/simulator/ups/model.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import type { UpsSettings } from '../../../src/simulator/model/ups.ts'
 import { startUps } from '../../../src/simulator/ups/nut-server.ts'
 import { startTestSim } from '../test-sim.ts'
 

@@ -1,10 +1,10 @@
 /** Plans the replacement of an OSD. */
 import { z } from 'zod'
-import { formatSize } from '../../../core/args.ts'
 import { Refused } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
+import { formatSize } from '../../../core/values/args.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
 import { type CephOsd, isLocated, type LocatedOsd } from '../../../proxmox/replies/ceph.ts'
 import { chooseCephNode, readCeph } from '../read.ts'

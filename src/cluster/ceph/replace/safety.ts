@@ -1,7 +1,7 @@
 /** Decides how an OSD can be replaced without losing data. Proxmox itself destroys any OSD that is out and down. */
 import { Refused } from '../../../core/errors.ts'
 import { fill, type Language } from '../../../core/language.ts'
-import { PveError } from '../../../proxmox/errors.ts'
+import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd, LocatedOsd } from '../../../proxmox/replies/ceph.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'

@@ -1,5 +1,5 @@
 /** The arguments that `ceph plan` and `ceph setup` share. */
-import { arg } from '../../../core/args.ts'
+import { arg } from '../../../core/values/args.ts'
 import type { SetupRequest } from './layout.ts'
 
 export const layoutArgs = { disks: arg.text().optional(), nodes: arg.text().optional(), network: arg.text().optional() }

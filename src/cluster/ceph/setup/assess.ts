@@ -1,7 +1,8 @@
 /** Says in words what Ceph on these disks would give and cost, and whether another storage suits better. */
-import { formatSize } from '../../../core/args.ts'
+
 import { fill } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
+import { formatSize } from '../../../core/values/args.ts'
 import type { StorageConfig } from '../../../proxmox/port.ts'
 import { type ChosenDisk, describeDisk, isSameDisk } from './disks.ts'
 import { carriesCorosync, copyCount, isOwnCephStorage } from './layout.ts'

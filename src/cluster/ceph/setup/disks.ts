@@ -1,9 +1,9 @@
 /** Decides which disks of a node can become OSDs. */
 import { z } from 'zod'
-import { formatSize } from '../../../core/args.ts'
 import { Refused } from '../../../core/errors.ts'
+import { formatSize } from '../../../core/values/args.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
-import { classifySmartHealth } from '../../nodes/smart.ts'
+import { classifySmartHealth } from '../../hosts/smart.ts'
 
 /** A disk as a person has confirmed it. */
 export const ChosenDisk = z.object({

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { Refused } from '../../../core/errors.ts'
 import type { StorageConfig } from '../../../proxmox/port.ts'
-import { isInNetwork, networkOf } from '../../nodes/network/ipv4.ts'
+import { isInNetwork, networkOf } from '../../hosts/ipv4.ts'
 import { ChosenDisk, type Disk, findDisks, requireEmpty } from './disks.ts'
 import type { Survey, SurveyedNode } from './survey.ts'
 

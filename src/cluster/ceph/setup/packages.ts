@@ -2,7 +2,7 @@
 
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
-import { installAsRoot, installByPaste } from '../../nodes/packages/install-packages.ts'
+import { installAsRoot, installByPaste } from '../../hosts/packages/install-packages.ts'
 import type { StepContext } from './wait.ts'
 
 /** The arguments of `pveceph install` for these nodes. The enterprise repository needs a subscription on each of them. */

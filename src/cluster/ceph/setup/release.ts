@@ -1,7 +1,7 @@
 /** Chooses the release of Ceph to install. */
 import { Refused } from '../../../core/errors.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import { PveError } from '../../../proxmox/errors.ts'
+import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions, Proxmox, Version } from '../../../proxmox/port.ts'
 import type { Survey } from './survey.ts'
 

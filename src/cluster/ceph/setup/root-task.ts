@@ -1,7 +1,7 @@
 /** Proxmox lets only root@pam wipe disks and create or destroy OSDs. Without a root worker, a person pastes the line. */
 import { Refused } from '../../../core/errors.ts'
 import { fill } from '../../../core/language.ts'
-import { logInAsRoot, type RootClient, readRootPassword } from '../../nodes/root-login.ts'
+import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
 import { type StepContext, startsWithinMs, waitFor } from './wait.ts'
 
 export interface PastedTask<Step extends string> {

@@ -1,7 +1,7 @@
 /** Reads the disks, networks and memory of the nodes, and the parts of Ceph that exist already. */
 import { Refused } from '../../../core/errors.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
 import { findAnyNode } from '../../../core/guests/find.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions, NetworkAddress, Proxmox, StorageConfig } from '../../../proxmox/port.ts'
 import {

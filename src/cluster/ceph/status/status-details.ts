@@ -1,5 +1,5 @@
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { CallOptions, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
 import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'

@@ -1,7 +1,8 @@
 /** The argument `startup` of `vm set`: how people type it, and how cards show it. */
-import { plain } from '../../../core/cards/plain.ts'
+
 import { Refused } from '../../../core/errors.ts'
 import { type Bilingual, fill, type Language } from '../../../core/language.ts'
+import { plain } from '../../../core/plain.ts'
 import { parseOptions, printOptions } from './grammar.ts'
 import { parseStartup } from './startup.ts'
 

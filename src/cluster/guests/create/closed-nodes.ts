@@ -1,12 +1,12 @@
 /** Keeps new guests off closed nodes: those that are in maintenance, not ready for HA, or drained. */
 
 import { Refused } from '../../../core/errors.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
 import { fill } from '../../../core/language.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { Words } from '../../../core/ports.ts'
 import type { Services } from '../../../core/services.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
-import { type IntakeFacts, judgeIntake } from '../../ha/receiving-nodes.ts'
+import { type IntakeFacts, judgeIntake } from '../receiving-nodes.ts'
 
 /** The online nodes that are to get no guests, each with its reason. `drained`: `node drain` has emptied it. */
 export type ClosedNodes = ReadonlyMap<string, 'maintenance' | 'not-ready' | 'drained'>

@@ -1,9 +1,9 @@
 /** Starts a guest that a job has just created, and describes the result. */
 
 import { Refused } from '../../../core/errors.ts'
-import { known } from '../../../core/evidence/observed.ts'
 import { fill } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
+import { known } from '../../../core/observed.ts'
 import type { Words } from '../../../core/ports.ts'
 import { quoteForShell } from '../../../core/shell.ts'
 import { inRound, type Outcome, type Results } from '../../../core/worker.ts'

@@ -1,10 +1,11 @@
 /** Plans guests that need no installation: a VM from a cloud image, and a container from a template. */
-import { GiB } from '../../../core/args.ts'
+
 import { type Plan, run } from '../../../core/command.ts'
 import { Refused } from '../../../core/errors.ts'
 import { optionalField } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
+import { GiB } from '../../../core/values/args.ts'
 import type { JobRequest } from '../../../core/worker.ts'
 import type { Params, Proxmox } from '../../../proxmox/port.ts'
 import { downloadLine } from '../../storage/download.ts'

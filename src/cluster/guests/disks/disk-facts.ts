@@ -1,6 +1,6 @@
 /** What a guest's configuration does not say about its volumes: their owner, sometimes their size, and their snapshots. */
 import { Refused } from '../../../core/errors.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { GuestRef, Volume } from '../../../proxmox/port.ts'
 import { sourceOf, type VolumeDrive } from '../config/drives.ts'

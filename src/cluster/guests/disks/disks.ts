@@ -1,15 +1,15 @@
-import { formatSize, MiB } from '../../../core/args.ts'
 import { Refused } from '../../../core/errors.ts'
 import { fill } from '../../../core/language.ts'
+import { formatSize, MiB } from '../../../core/values/args.ts'
 import type { ChangeEffect } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
-import { findStartBlockers } from '../../ha/prediction/start-blockers.ts'
-import { readStartFacts } from '../../ha/prediction/start-facts.ts'
 import { type Drive, type HostPath, sourceOf, type UnusedDisk, type VolumeDrive } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import type { GuestFacts } from '../guest.ts'
 import type { GuestPlan, WithWords } from '../guest-command.ts'
 import { runTask, type WithSteps } from '../guest-job.ts'
+import { findStartBlockers } from '../start-blockers.ts'
+import { readStartFacts } from '../start-facts.ts'
 
 /**
  * The drive with this key, or without one the only disk. Unused disks and those for UEFI, the TPM and cloud-init have to be named.

@@ -1,5 +1,5 @@
 import { LostJob } from '../../../core/errors.ts'
-import type { Order } from '../../../core/orders/order.ts'
+import type { Order } from '../../../core/order.ts'
 import type { Runs } from '../../../engine/jobs/runs.ts'
 import type { Installation } from '../../../engine/messaging/remote-answers.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'

@@ -1,10 +1,11 @@
 /** The card of `capacity` with a size: whether such VMs fit, and where. */
-import { formatSize, GiB, MiB } from '../../../core/args.ts'
+
 import { cellToField, usageCell } from '../../../core/cards/marks.ts'
 import type { Answer, Asker } from '../../../core/command.ts'
 import { fill } from '../../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
 import { holds } from '../../../core/roles.ts'
+import { formatSize, GiB, MiB } from '../../../core/values/args.ts'
 import type { CapacityFacts } from './facts.ts'
 import { type Fit, type NewPlace, placeNewGuests, type WantedGuests } from './new-guests.ts'
 import { judgeNodeLoss, type NodeLoss } from './node-loss.ts'

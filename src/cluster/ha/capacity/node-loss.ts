@@ -1,6 +1,6 @@
 /** Decides whether the running guests would fit on the other nodes if the largest one failed. */
 
-import { GiB } from '../../../core/args.ts'
+import { GiB } from '../../../core/values/args.ts'
 import type { Node } from '../../../proxmox/port.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { sidOf } from '../../guests/ha-state.ts'

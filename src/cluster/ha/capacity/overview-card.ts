@@ -1,6 +1,5 @@
 /** The card of `capacity` without arguments: how full the cluster is. */
 
-import { formatSize } from '../../../core/args.ts'
 import { cellToField, nearlyFullPercent, percentOf, usageCell } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
@@ -8,6 +7,7 @@ import { fill } from '../../../core/language.ts'
 import type { Field, Table } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
+import { formatSize } from '../../../core/values/args.ts'
 import type { Node } from '../../../proxmox/port.ts'
 import { byFreeMemory } from '../../guests/create/choose-node.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'

@@ -1,9 +1,9 @@
 /** The sentences and remarks that both cards of `capacity` have. */
 
-import { formatSize, GiB } from '../../../core/args.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { fill } from '../../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
+import { formatSize, GiB } from '../../../core/values/args.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { hasStatistics } from '../../nodes/describe-node.ts'
 import { type CapacityFacts, listUnmeasuredNodes } from './facts.ts'

@@ -1,7 +1,7 @@
 /** Decides what becomes of the guests of a failed node, and when. outlook.ts puts that into words. */
 import type { GuestCondition } from '../../../core/evidence/guest-condition.ts'
 import { hasGap, type Protection } from '../../../core/evidence/ha-protection.ts'
-import type { Reason } from '../../../core/evidence/observed.ts'
+import type { Reason } from '../../../core/observed.ts'
 import type { Words } from '../../../core/ports.ts'
 
 /** A node, as far as the outlook depends on it. */

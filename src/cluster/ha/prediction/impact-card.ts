@@ -1,5 +1,5 @@
 // The cards (chat messages) with which the command `impact` answers what the loss of a node or a storage would do.
-import { formatSize } from '../../../core/args.ts'
+
 import { percentOf } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
 import { fill } from '../../../core/language.ts'
@@ -7,6 +7,7 @@ import type { Field, State, Table, Tone } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
 import { formatDuration } from '../../../core/time.ts'
+import { formatSize } from '../../../core/values/args.ts'
 import { isSafeLoss, lossFields } from '../../ceph/loss.ts'
 import { impactCaveats } from '../../ceph/texts.ts'
 import { describePrediction, type SiteFacts } from '../../guests/prediction.ts'

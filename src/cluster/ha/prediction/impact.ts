@@ -1,6 +1,6 @@
-import type { Reason } from '../../../core/evidence/observed.ts'
+import type { Reason } from '../../../core/observed.ts'
+import { computeQuorum, type Quorum, quorumWithout } from '../../hosts/quorum.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'
-import { computeQuorum, type Quorum, quorumWithout } from '../quorum.ts'
 import { countActiveGuests } from '../selection.ts'
 import { type OutlookGuest, type RecoveryTime, recoveryTime } from './forecast.ts'
 import { type Failure, predictGuest } from './predict-guest.ts'

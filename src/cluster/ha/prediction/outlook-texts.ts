@@ -1,5 +1,5 @@
-import { reasonTexts } from '../../../core/evidence/observed.ts'
 import type { Same } from '../../../core/language.ts'
+import { reasonTexts } from '../../../core/observed.ts'
 
 /** What happens to guests after a failure, and what to do about it. */
 export const outlookEn = {

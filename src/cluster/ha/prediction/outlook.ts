@@ -1,8 +1,8 @@
-import { conclude, known, type Reason } from '../../../core/evidence/observed.ts'
 import { fill, type Language, type Values } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
+import { conclude, known, type Reason } from '../../../core/observed.ts'
 import type { Words } from '../../../core/ports.ts'
-import type { Quorum } from '../quorum.ts'
+import type { Quorum } from '../../hosts/quorum.ts'
 import {
   type Forecast,
   type ForecastGroup,

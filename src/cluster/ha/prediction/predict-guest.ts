@@ -1,12 +1,12 @@
 import { hasGap } from '../../../core/evidence/ha-protection.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
+import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
 import { findNodeAffinity, listResourceAffinities } from '../affinity.ts'
 import type { ClusterModel, ManagedGuest, ModelGuest } from '../cluster-model.ts'
 import { chooseNode, findFailbackTarget, findPossibleNodes, type Placement } from '../selection.ts'
 import type { LossKind, Prediction, PredictionCode } from './impact.ts'
 import type { QuorumOutcome } from './quorum-outcome.ts'
-import { findBlocker, type StartBlocker } from './start-blockers.ts'
 
 /** A node that fails, and the cluster without it. */
 export interface Failure {

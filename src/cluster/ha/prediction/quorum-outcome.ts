@@ -1,4 +1,4 @@
-import { computeQuorum, type Quorum, quorumWithout, type Voters } from '../quorum.ts'
+import { computeQuorum, type Quorum, quorumWithout, type Voters } from '../../hosts/quorum.ts'
 
 export type QuorumOutcome = 'kept' | 'lost' | 'unknown'
 

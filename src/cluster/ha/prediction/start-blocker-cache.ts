@@ -1,11 +1,11 @@
 import { listRemainingNodes } from '../../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, GuestConfig, Node, Proxmox } from '../../../proxmox/port.ts'
 import { sidOf } from '../../guests/ha-state.ts'
-import { type Intake, judgeIntake } from '../receiving-nodes.ts'
-import { findBlocker, findStartBlockers, type StartBlocker } from './start-blockers.ts'
-import { readStartFacts } from './start-facts.ts'
+import { type Intake, judgeIntake } from '../../guests/receiving-nodes.ts'
+import { findBlocker, findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
+import { readStartFacts } from '../../guests/start-facts.ts'
 
 /** The number of requests must not grow with the cluster, so a large one takes several refreshes. */
 const maxGuestsPerRefresh = 20

@@ -1,14 +1,14 @@
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
-import { observe, type Reason } from '../../../core/evidence/observed.ts'
 import { hasSucceeded, withoutQemuArguments } from '../../../core/evidence/task-exit.ts'
+import { observe, type Reason } from '../../../core/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import type { Guest, GuestConfig, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
 import { type CephReading, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
 import type { HaSite } from '../../guests/ha-state.ts'
+import { findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
+import { readStartFacts } from '../../guests/start-facts.ts'
 import { type Affinities, toAffinities } from '../affinity.ts'
-import { findStartBlockers, type StartBlocker } from '../prediction/start-blockers.ts'
-import { readStartFacts } from '../prediction/start-facts.ts'
 
 /** What is known of a guest and of its cluster. Anything that could not be read is left out. */
 export interface WhyFacts {

@@ -1,4 +1,6 @@
 // Explains why HA runs a guest on its present node, or why it finds no node for it.
+
+import { receivingNodes } from '../../guests/receiving-nodes.ts'
 import {
   allowedNodes,
   companions,
@@ -7,7 +9,6 @@ import {
   type NodeAffinity,
   preferredNodes,
 } from '../affinity.ts'
-import { receivingNodes } from '../receiving-nodes.ts'
 import { type Reason, reason } from './reason.ts'
 import { findHaEntry, type WhyFacts } from './why-facts.ts'
 

@@ -9,7 +9,7 @@ import {
   silentAfterSeconds,
 } from '../../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
-import type { StartBlocker } from '../prediction/start-blockers.ts'
+import type { StartBlocker } from '../../guests/start-blockers.ts'
 import { type Reason, reason } from './reason.ts'
 import { findHaEntry, type GuestState, type HaStatusEntry, isPauseTask, type WhyFacts } from './why-facts.ts'
 import { explainLeavingMaintenance, explainNode, explainNoTarget } from './why-node.ts'

@@ -1,7 +1,7 @@
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { z } from 'zod'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { Release } from './answer-file.ts'
 
 /** What an installer reports about its host. */

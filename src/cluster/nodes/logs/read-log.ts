@@ -2,7 +2,7 @@
  * Reads a time window of a node's system log. It uses `syslog` and not `journal`, which takes a window or a number of lines
  * but not both, so that its answer has no limit.
  */
-import { BadReply, PveError, Unreachable } from '../../../proxmox/errors.ts'
+import { BadReply, PveError, Unreachable } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
 import { LocalTime } from './local-time.ts'
 import { type LogLine, parseLog } from './parse-log.ts'

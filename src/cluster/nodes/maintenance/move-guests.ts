@@ -5,9 +5,9 @@ import type { Field } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
-import { migrateGuest, migrationLine } from '../../guests/migration.ts'
 import { warnUnlessWorking } from '../../guests/read-condition.ts'
 import type { Stay } from '../../ha/drain.ts'
+import { migrateGuest, migrationLine } from '../../ha/migration.ts'
 import { readHaPlace } from '../../ha/place.ts'
 
 const startedWithinMs = 60_000

@@ -1,8 +1,8 @@
 import { Refused } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
-import { computeQuorum } from '../../ha/quorum.ts'
-import { readVotersOf } from '../../ha/voters.ts'
+import { computeQuorum } from '../../hosts/quorum.ts'
+import { readVotersOf } from '../../hosts/voters.ts'
 import { type JoiningHost, maxClockDifferenceSeconds, type TargetCluster } from './join-rules.ts'
 
 interface Options {

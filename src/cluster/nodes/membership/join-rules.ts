@@ -1,7 +1,7 @@
 // Decides whether a host can join a cluster, and with which addresses. A link is one of corosync's networks between the nodes.
 import { Refused } from '../../../core/errors.ts'
 import type { Values } from '../../../core/language.ts'
-import { isInNetwork } from '../network/ipv4.ts'
+import { isInNetwork } from '../../hosts/ipv4.ts'
 import type { Links } from './links.ts'
 
 /** Facts about a host that may join, read as root. */

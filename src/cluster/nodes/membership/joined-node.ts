@@ -1,9 +1,9 @@
 // The second half of a join: waits until the new node has a vote and a certificate, and repairs a missing certificate.
 import { Refused } from '../../../core/errors.ts'
-import { bestEffort, describeReason, observe } from '../../../core/evidence/observed.ts'
 import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
+import { bestEffort, describeReason, observe } from '../../../core/observed.ts'
 import { requireSameCluster } from '../../../proxmox/cluster-identity.ts'
-import { logInAsRoot, readFailure } from '../root-login.ts'
+import { logInAsRoot, readFailure } from '../../hosts/root-login.ts'
 import { isMember, type Membership, readMembership } from './join-facts.ts'
 import { explainJoinFailure, findJoinReasons, maxClockDifferenceSeconds } from './join-rules.ts'
 import type { JoinContext, JoinNames, JoinTask } from './start-join.ts'

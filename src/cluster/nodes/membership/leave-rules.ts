@@ -3,7 +3,7 @@ import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { readCeph } from '../../ceph/read.ts'
 import { judgeRedundancy } from '../../ceph/redundancy.ts'
-import { sumVotes } from '../../ha/quorum.ts'
+import { sumVotes } from '../../hosts/quorum.ts'
 
 /** Facts about a node that can be removed. */
 export interface Removal {

@@ -1,8 +1,8 @@
 /** Judges what HA does for a guest. */
 import { type HaSite, readHa, sidOf } from '../../../cluster/guests/ha-state.ts'
+import { findStartBlockers } from '../../../cluster/guests/start-blockers.ts'
+import { readStartFacts } from '../../../cluster/guests/start-facts.ts'
 import { type Group, listGroups } from '../../../cluster/ha/groups.ts'
-import { findStartBlockers } from '../../../cluster/ha/prediction/start-blockers.ts'
-import { readStartFacts } from '../../../cluster/ha/prediction/start-facts.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import type { LessonFacts } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'

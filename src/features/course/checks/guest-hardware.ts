@@ -1,6 +1,6 @@
 /** Judges the processor, memory, drives, network and snapshots of a guest. */
 import { type ParsedConfig, parseConfig } from '../../../cluster/guests/config/parse.ts'
-import { formatSize, parseSize } from '../../../core/args.ts'
+import { formatSize, parseSize } from '../../../core/values/args.ts'
 import type { Guest, GuestConfig } from '../../../proxmox/port.ts'
 import type { LessonFacts } from '../lesson.ts'
 import { type Finding, missing } from './finding.ts'

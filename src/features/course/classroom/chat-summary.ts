@@ -1,8 +1,9 @@
 /** The end of a student's chat as plain text, which has no button and fits into one message of every chat. */
-import { shortTitle } from '../../../core/cards/order-card.ts'
+
 import type { Locale } from '../../../core/language.ts'
 import { iconOf, type ListedMessage } from '../../../core/message.ts'
 import { formatTime, plainMoments } from '../../../core/time.ts'
+import { shortTitle } from '../../../orders/order-card.ts'
 
 /** Discord takes 4,000 characters in a message, and Slack 3,000 in a block. */
 const maxLength = 2800

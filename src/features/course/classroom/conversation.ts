@@ -1,9 +1,9 @@
 /** Which cluster a line means depends on where it is typed: a student's private conversation is the simulated one. */
 import { createHash } from 'node:crypto'
 import { isDirectMessage } from '../../../core/direct-messages.ts'
-import type { TypedLine } from '../../../core/events.ts'
 import type { Target } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
+import type { TypedLine } from '../../../orders/events.ts'
 
 export type Speaker = Pick<TypedLine, 'identity' | 'target' | 'thread' | 'isDirect'>
 

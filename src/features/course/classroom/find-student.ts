@@ -1,5 +1,5 @@
-import { plain } from '../../../core/cards/plain.ts'
 import { Refused } from '../../../core/errors.ts'
+import { plain } from '../../../core/plain.ts'
 import type { StudentRecord } from './student-files.ts'
 import { type Teaching, teacherRefusals } from './teaching.ts'
 

@@ -1,10 +1,10 @@
 /** Finds out which commands a student has taken from a card instead of knowing them. */
 import type { Card } from '../../../core/cards/outbox.ts'
-import type { Catalogue } from '../../../core/catalogue.ts'
 import { Refused } from '../../../core/errors.ts'
 import { type Message, offerCode } from '../../../core/message.ts'
-import { tryReadLine } from '../../../core/orders/read-order.ts'
-import { assignArguments } from '../../../core/parsing/parse.ts'
+import { tryReadLine } from '../../../orders/read-order.ts'
+import type { Catalogue } from '../../../syntax/catalogue.ts'
+import { assignArguments } from '../../../syntax/parse.ts'
 
 const commandInText = /`\/pve ([^`\n]+)`/g
 

@@ -4,7 +4,7 @@
  */
 import type { Cell, Row } from 'write-excel-file/node'
 import { fill, type Locale } from '../../../core/language.ts'
-import { toWallClock } from '../../../core/parsing/values/wall-clock.ts'
+import { toWallClock } from '../../../core/values/wall-clock.ts'
 import type { Lesson } from '../lesson.ts'
 import { type Entry, type GradebookRow, gradebookWords } from './gradebook.ts'
 import { numberTitles } from './results.ts'

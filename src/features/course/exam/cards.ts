@@ -1,6 +1,6 @@
 import { fill, type Language } from '../../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../../core/message.ts'
-import { spellOption } from '../../../core/spanish/spanish-arguments.ts'
+import { spellOption } from '../../../syntax/spanish-arguments.ts'
 import type { Progress } from '../classroom/student.ts'
 import type { ExamAttempt } from './attempt.ts'
 import { causes, type Diagnosis, maxDiagnoses, type SubjectKind, subjectKinds } from './diagnosis.ts'

@@ -2,7 +2,7 @@
 import { detectContentType } from '../../../cluster/storage/download.ts'
 import { storageParams } from '../../../cluster/storage/storage-params.ts'
 import type { Path } from '../../../config/faults.ts'
-import { parseSize } from '../../../core/args.ts'
+import { parseSize } from '../../../core/values/args.ts'
 import { type Blueprint, parseSeconds } from '../../blueprints/schema.ts'
 import type { ApiCall, StartingState, StartingStep } from '../classroom/starting-state.ts'
 import { call, createVm, startVm, waitForStatistics } from '../starting-steps.ts'

@@ -2,7 +2,7 @@
 import { isSafeLoss, readCephLoss, requireSafeLoss } from '../../../cluster/ceph/loss.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { Refused } from '../../../core/errors.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import { nameFaultTarget } from '../order.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
 import { readSnapshot } from './observe.ts'

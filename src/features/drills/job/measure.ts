@@ -1,6 +1,6 @@
 /** The phase of a drill that watches the cluster from the fault until the guests have recovered. */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { StopAsked } from '../../../core/worker.ts'
 import { type GuestMeasurement, isMoving, measureGuest } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'

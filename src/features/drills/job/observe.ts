@@ -1,6 +1,6 @@
 import { type GuestCondition, isWorking, judgeGuest, markOpenStarts } from '../../../core/evidence/guest-condition.ts'
 import { isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'
-import { bestEffort, type Observed, observe } from '../../../core/evidence/observed.ts'
+import { bestEffort, type Observed, observe } from '../../../core/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { isMissed } from '../../watch/nodes.ts'
 import { type ClusterSnapshot, isQuorate } from '../../watch/snapshot.ts'

@@ -7,8 +7,8 @@ import {
   type UnwantedGuest,
 } from '../../../cluster/nodes/onboot.ts'
 import { Refused } from '../../../core/errors.ts'
-import { known, type Observed, observe } from '../../../core/evidence/observed.ts'
-import { PveError } from '../../../proxmox/errors.ts'
+import { known, type Observed, observe } from '../../../core/observed.ts'
+import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { Drill } from './prepare.ts'
 
 /** Returns the guests that were asked to shut down. After a crash, no request is sent twice. */

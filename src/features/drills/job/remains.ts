@@ -1,7 +1,7 @@
 /** Tells people what a drill has left different from before, and what they have to do about it. */
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
-import { describeReason, observe } from '../../../core/evidence/observed.ts'
+import { describeReason, observe } from '../../../core/observed.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { nameFaultTarget } from '../order.ts'
 import type { DrillGuest, DrillResult } from '../report/report.ts'

@@ -1,5 +1,5 @@
 /** The phase of a drill that brings the broken node back, and asks a person for help if it cannot. */
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { InjectedFault } from './inject-fault.ts'
 import type { Measurements } from './measure.ts'
 import { maxBlindMs, type Snapshot, snapshotEveryMs } from './observe.ts'

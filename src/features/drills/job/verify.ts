@@ -12,7 +12,7 @@ import {
   observe,
   type Reason,
   unobserved,
-} from '../../../core/evidence/observed.ts'
+} from '../../../core/observed.ts'
 import { correctMeasurement } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
 import { verifyStorage } from '../storage-fault.ts'

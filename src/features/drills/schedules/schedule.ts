@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { Language } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
-import type { OrderedJob } from '../../../core/orders/order.ts'
+import type { OrderedJob } from '../../../core/order.ts'
 import type { Identity } from '../../../core/roles.ts'
 import { nextTime } from '../../../engine/store/queues.ts'
 import { drillOrder } from '../order.ts'

@@ -1,5 +1,5 @@
-import { classifySmartHealth } from '../../../cluster/nodes/smart.ts'
-import { quote } from '../../../core/evidence/observed.ts'
+import { classifySmartHealth } from '../../../cluster/hosts/smart.ts'
+import { quote } from '../../../core/observed.ts'
 import type { DiskHealth } from '../../../proxmox/replies/health.ts'
 import { type Check, finding, type Kind, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'

@@ -1,7 +1,7 @@
 /** Finds file systems that are nearly full inside guests. ../file-systems/ decides which guests are read in a round. */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import { formatSize, GiB } from '../../../core/args.ts'
-import { quote } from '../../../core/evidence/observed.ts'
+import { quote } from '../../../core/observed.ts'
+import { formatSize, GiB } from '../../../core/values/args.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import type { AgentFileSystem } from '../../../proxmox/replies/health.ts'
 import { type Check, type Finding, finding, type Kind } from '../check.ts'

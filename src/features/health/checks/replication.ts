@@ -1,5 +1,5 @@
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import { quote } from '../../../core/evidence/observed.ts'
+import { quote } from '../../../core/observed.ts'
 import type { ReplicationRun } from '../../../proxmox/replies/health.ts'
 import { type Check, finding, type Kind } from '../check.ts'
 

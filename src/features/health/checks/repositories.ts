@@ -1,5 +1,5 @@
-import { readRepositoryVerdict } from '../../../cluster/nodes/packages/repositories.ts'
-import { quote } from '../../../core/evidence/observed.ts'
+import { readRepositoryVerdict } from '../../../cluster/hosts/packages/repositories.ts'
+import { quote } from '../../../core/observed.ts'
 import { type Check, finding, type Kind } from '../check.ts'
 
 const malformed: Kind = {

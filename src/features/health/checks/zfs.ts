@@ -1,5 +1,5 @@
-import { quote } from '../../../core/evidence/observed.ts'
-import { PveError } from '../../../proxmox/errors.ts'
+import { quote } from '../../../core/observed.ts'
+import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { ZfsDetails, ZfsRow } from '../../../proxmox/replies/health.ts'
 import { type Check, type Finding, finding, type Kind, type Result } from '../check.ts'
 import { unknown, unknownAfter } from '../unknown.ts'

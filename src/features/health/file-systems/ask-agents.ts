@@ -1,7 +1,7 @@
 /** Asks the guest agents of VMs for their file systems, a fixed number in each round. */
 import { asksAgent } from '../../../cluster/guests/network.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import { BadReply, PveError } from '../../../proxmox/errors.ts'
+import { BadReply, PveError } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions, Guest } from '../../../proxmox/port.ts'
 import type { CheckContext } from '../check.ts'
 import { findFullFileSystems, selectWritable } from '../checks/file-systems.ts'

@@ -1,5 +1,5 @@
-import type { Conversation } from '../../../core/alerts.ts'
 import { isDirectMessage, type Speaker } from '../../../core/direct-messages.ts'
+import type { Conversation } from '../../../orders/alerts.ts'
 import type { Incident, Incidents } from '../incidents.ts'
 import type { PageCard } from '../oncall/page-cards.ts'
 import { cardKey, parseIncidentId } from './post-incident.ts'

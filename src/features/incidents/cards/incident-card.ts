@@ -1,7 +1,7 @@
 import { asDetail } from '../../../core/cards/marks.ts'
-import { describeReason } from '../../../core/evidence/observed.ts'
 import { fill } from '../../../core/language.ts'
 import { type Action, type Field, type Message, runAction, type State } from '../../../core/message.ts'
+import { describeReason } from '../../../core/observed.ts'
 import { formatDuration } from '../../../core/time.ts'
 import { guestsStillDown } from '../affected.ts'
 import { cephTitle, describeDegradedTime, isCephIncident } from '../ceph-card.ts'

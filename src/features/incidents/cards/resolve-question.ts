@@ -1,6 +1,6 @@
 import { CardStage } from '../../../core/cards/outbox.ts'
-import type { Click, DispatchServices } from '../../../core/events.ts'
 import { fill, type Locale } from '../../../core/language.ts'
+import type { Click, DispatchServices } from '../../../orders/events.ts'
 import type { Incident } from '../incidents.ts'
 import { incidentTitle } from './incident-card.ts'
 import { createReader } from './incident-lines.ts'

@@ -1,6 +1,6 @@
 /** Reads what explains faults: the log of each node on which guests died, the storages, and the configurations of the guests. */
 import { type LogSource, readNodeLog } from '../../../cluster/nodes/logs/read-log.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions, GuestConfig, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
 import { findDeathEvidence } from './death-evidence.ts'

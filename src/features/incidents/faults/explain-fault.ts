@@ -1,8 +1,8 @@
 /** The answer of `why` for a guest that died or froze. */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import type { Answer } from '../../../core/command.ts'
-import { observe } from '../../../core/evidence/observed.ts'
 import { commandButton } from '../../../core/message.ts'
+import { observe } from '../../../core/observed.ts'
 import type { CallOptions, Guest, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
 import type { Reader } from '../cards/incident-lines.ts'
 import type { Incident } from '../incidents.ts'

@@ -1,8 +1,9 @@
 /** Puts guests that died or froze into words, for the card of their incident and for `why`. */
-import { formatSize } from '../../../core/args.ts'
+
 import { percentOf } from '../../../core/cards/marks.ts'
 import { fill, type Values } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
+import { formatSize } from '../../../core/values/args.ts'
 import { aboutGuests, joinSentences, listNames, nameOf } from '../cards/guest-sentences.ts'
 import { guestTitle, plural, type Reader } from '../cards/incident-lines.ts'
 import type { IncidentOutlook } from '../cards/incident-outlook.ts'

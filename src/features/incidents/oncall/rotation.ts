@@ -1,5 +1,5 @@
 import type { OncallPlan, Turns } from '../../../cluster/access/oncall-plan.ts'
-import { fromWallClock, minuteOfDay, toWallClock } from '../../../core/parsing/values/wall-clock.ts'
+import { fromWallClock, minuteOfDay, toWallClock } from '../../../core/values/wall-clock.ts'
 import type { Swap } from './oncall.ts'
 
 const minuteMs = 60_000

@@ -5,7 +5,7 @@ import { type Departure, findDeparture, readSurvivorLogs } from '../../../cluste
 import { hasRebooted, type Verdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { Services } from '../../../core/command.ts'
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { Node, Proxmox } from '../../../proxmox/port.ts'
 import type { Incident, IncidentVerdict } from '../incidents.ts'
 

@@ -4,8 +4,9 @@
  * A wrong abort lets the battery run out under the guests. So the whole line must ask for it: "no, stop!" does, while
  * "stop web1", "abort?" and "no, apagar" do not.
  */
-import { plain } from '../../../core/cards/plain.ts'
+
 import type { Shortcut } from '../../../core/command.ts'
+import { plain } from '../../../core/plain.ts'
 import { isPowerCut } from '../../incidents/power-cut.ts'
 import { isAbortable } from './ups-situation.ts'
 

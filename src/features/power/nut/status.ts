@@ -3,7 +3,7 @@
  * documents under "Status data" in its developer guide. Devices combine them freely, and a contradiction counts as running on battery.
  * Whether `FSD` is an order depends on what came before: see judge.ts.
  */
-import { quote } from '../../../core/evidence/observed.ts'
+import { quote } from '../../../core/observed.ts'
 import type { UpsReading, UpsStatus, UpsThresholds, UpsWarning } from '../power.ts'
 
 type Variables = ReadonlyMap<string, string>

@@ -1,10 +1,10 @@
 /** The requests that stop one guest, and what has come of them. */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
 import { Refused } from '../../../core/errors.ts'
-import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+import { bestEffort, observe } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Params } from '../../../proxmox/port.ts'
-import { parseUpid } from '../../../proxmox/tasks/upid.ts'
+import { parseUpid } from '../../../proxmox/replies/upid.ts'
 import type { RunningGuest, Sighting } from './read-guests.ts'
 import { isFailedCall, type ShutdownContext } from './shutdown-job.ts'
 

@@ -1,7 +1,8 @@
 /** Reads what decides the order of the nodes: Ceph's monitors, Quorum's own way to each node, and the watchdogs of HA. */
-import { readVoters } from '../../../cluster/ha/voters.ts'
-import { probeTimeoutMs } from '../../../cluster/nodes/node-probe.ts'
-import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+
+import { probeTimeoutMs } from '../../../cluster/hosts/node-probe.ts'
+import { readVoters } from '../../../cluster/hosts/voters.ts'
+import { bestEffort, observe } from '../../../core/observed.ts'
 import { type NodeOrder, orderNodes } from './node-order.ts'
 import type { ShutdownJob } from './shutdown-job.ts'
 import { chooseFirstNodes, judgeWatchdogs, keepsQuorumWithout, type Watchdogs } from './watchdogs.ts'

@@ -1,7 +1,7 @@
 /** Reads guests from their nodes, because the list of the cluster shows a start or stop up to 10 s late. */
 import { parseStartup } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
-import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+import { bestEffort, observe } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, GuestConfig, GuestRef, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedGuest } from '../shutdown-record.ts'

@@ -2,7 +2,7 @@
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { armEffect, disarmEffect, findArming, isDisarmedWith, readArming } from '../../../cluster/ha/arming.ts'
 import { Refused } from '../../../core/errors.ts'
-import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+import { bestEffort, observe } from '../../../core/observed.ts'
 import { steadyNow } from '../../../core/time.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 import { isLastMinute } from './battery.ts'

@@ -1,7 +1,7 @@
 /** Writes down what `cluster start` has to put back. */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
 import { findReplacedGuests } from '../../../core/guests/guest-identity.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedNode, ShutdownRecord } from '../shutdown-record.ts'
 import type { GuestSurvey } from './read-guests.ts'

@@ -1,10 +1,11 @@
 /** Shuts the nodes down. Proxmox starts no task for that, and in the end no node is left to report on the others. */
-import { sumVotes } from '../../../cluster/ha/quorum.ts'
-import { mayHaveArrived } from '../../../cluster/nodes/node-presence.ts'
-import { askNode, interpretFailure, probeTimeoutMs, waitForPowerOff } from '../../../cluster/nodes/node-probe.ts'
+
+import { mayHaveArrived } from '../../../cluster/hosts/node-presence.ts'
+import { askNode, interpretFailure, probeTimeoutMs, waitForPowerOff } from '../../../cluster/hosts/node-probe.ts'
+import { sumVotes } from '../../../cluster/hosts/quorum.ts'
 import { Unavailable } from '../../../core/errors.ts'
 import { isAlive, judgeLiveness, listUpNodes } from '../../../core/evidence/node-liveness.ts'
-import { bestEffort, observe } from '../../../core/evidence/observed.ts'
+import { bestEffort, observe } from '../../../core/observed.ts'
 import type { Preference } from '../../../proxmox/http/endpoints.ts'
 import type { CallOptions } from '../../../proxmox/port.ts'
 import { isLastMinute } from './battery.ts'

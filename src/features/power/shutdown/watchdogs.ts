@@ -5,7 +5,7 @@
  * LRM closes the watchdog, but only after the guests outside HA have stopped, and without quorum only if it has no active service.
  */
 import { findArming } from '../../../cluster/ha/arming.ts'
-import { computeQuorum, type Voters } from '../../../cluster/ha/quorum.ts'
+import { computeQuorum, type Voters } from '../../../cluster/hosts/quorum.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 
 export interface Watchdogs {

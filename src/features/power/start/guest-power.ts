@@ -8,9 +8,9 @@ import {
 } from '../../../cluster/nodes/onboot.ts'
 import { Refused, Unavailable } from '../../../core/errors.ts'
 import { redact } from '../../../core/redact.ts'
-import { toMessageError } from '../../../core/refusal.ts'
-import { PveError } from '../../../proxmox/errors.ts'
+import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
+import { toMessageError } from '../../../syntax/refusal.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { followTask, isOnBattery, requirePower, type StartContext, waitUntil } from './context.ts'
 

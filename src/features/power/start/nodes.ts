@@ -1,7 +1,7 @@
 /** The first step of a start: powers the nodes on, asks a person for those that it cannot, and waits for quorum. */
 import { Refused } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { requirePower, type StartContext, updateRecord, waitUntil } from './context.ts'
 import { NodeSwitch, type PowerOnResult } from './power-on.ts'

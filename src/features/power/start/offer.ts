@@ -1,8 +1,8 @@
 /** Offers `cluster start` when nodes come back from a shutdown without it, as when somebody presses their power buttons. */
 import { type Card, CardStage } from '../../../core/cards/outbox.ts'
-import type { DispatchServices } from '../../../core/events.ts'
 import { fill } from '../../../core/language.ts'
 import { commandButton } from '../../../core/message.ts'
+import type { DispatchServices } from '../../../orders/events.ts'
 import type { EventLog } from '../../watch/event-log.ts'
 import type { WatchState } from '../../watch/state.ts'
 import { isPowerJob } from '../planned-outage.ts'

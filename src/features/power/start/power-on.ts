@@ -2,7 +2,7 @@
 import { describeDeviceError, PowerDeviceError, switchOnByDevice } from '../../../cluster/nodes/power-device.ts'
 import { Refused, Unavailable } from '../../../core/errors.ts'
 import { steadyNow } from '../../../core/time.ts'
-import { OutcomeUnknown, PveError } from '../../../proxmox/errors.ts'
+import { OutcomeUnknown, PveError } from '../../../proxmox/errors/errors.ts'
 import type { RecordedNode } from '../shutdown-record.ts'
 import type { StartContext } from './context.ts'
 import type { ClusterReturn } from './returned-nodes.ts'

@@ -1,7 +1,7 @@
 /** The last card of a start: the verdict, what is still wrong, and the downtime of each guest. */
 import { listNames } from '../../../cluster/guests/selection.ts'
-import { known } from '../../../core/evidence/observed.ts'
 import { commandButton, type Field, optionalField, type Table } from '../../../core/message.ts'
+import { known } from '../../../core/observed.ts'
 import { tableOf } from '../../../core/table.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { Outcome } from '../../../core/worker.ts'

@@ -1,5 +1,5 @@
 /** Tells the nodes that have come back from a shutdown from those that are still going down, since both answer. */
-import { isCertificateError } from '../../../cluster/nodes/node-probe.ts'
+import { isCertificateError } from '../../../cluster/hosts/node-probe.ts'
 import { readBoot } from '../../../cluster/nodes/onboot.ts'
 import { isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../../core/parallel.ts'

@@ -1,7 +1,7 @@
 /** Waits for the storages of a guest right before its start. An earlier guest may be their server. */
 import { isOnOwnCeph } from '../../../cluster/ceph/read.ts'
 import { storagesInUse } from '../../../cluster/guests/config/parse.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import type { CephResult } from './ceph.ts'
 import { type StartContext, waitUntil } from './context.ts'

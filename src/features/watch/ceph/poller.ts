@@ -1,7 +1,7 @@
 import { type CephReader, type CephReading, chooseCephNode, isCephType, readCeph } from '../../../cluster/ceph/read.ts'
 import { judgeRedundancy } from '../../../cluster/ceph/redundancy.ts'
 import { type CephStorageUsage, readStorageUsage } from '../../../cluster/ceph/status/status-details.ts'
-import { bestEffort } from '../../../core/evidence/observed.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
 import type { ClusterSnapshot } from '../snapshot.ts'

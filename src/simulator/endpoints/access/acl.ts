@@ -1,5 +1,5 @@
 /** Permissions (ACL), roles and groups. */
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
 import { type AclEntry, removeGroup, removeGroupAcl } from '../../model/access.ts'
 import {
   type Auth,
@@ -8,9 +8,9 @@ import {
   type Privileges,
   privilegesOn,
   privilegesToModify,
-} from '../../permissions.ts'
-import { BUILT_IN_ROLES } from '../../roles.ts'
-import { bit, type Context, type Routes, requireEntry, withCfsLock } from '../../router.ts'
+} from '../../requests/permissions.ts'
+import { bit, type Context, type Routes, requireEntry, withCfsLock } from '../../requests/router.ts'
+import { BUILT_IN_ROLES } from '../../system/roles.ts'
 import { USER_LOCK } from './users.ts'
 
 export const routes: Routes = {

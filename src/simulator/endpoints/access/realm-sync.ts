@@ -2,7 +2,7 @@
  * `/access/domains/{realm}/sync`: a task that copies the accounts of an LDAP server to user.cfg. Its log lines are
  * Proxmox's. No recording has the errors of the server itself, so they are LDAP's names for them.
  */
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
 import {
   type AccessConfig,
   type Directory,
@@ -12,9 +12,9 @@ import {
   removeUserAcl,
   type User,
 } from '../../model/access.ts'
-import type { SimCluster } from '../../model.ts'
-import { type Context, type Routes, withCfsLock } from '../../router.ts'
-import type { TaskHandle } from '../../tasks.ts'
+import type { SimCluster } from '../../model/model.ts'
+import { type Context, type Routes, withCfsLock } from '../../requests/router.ts'
+import type { TaskHandle } from '../../system/tasks.ts'
 import { USER_LOCK } from './users.ts'
 
 export const routes: Routes = {

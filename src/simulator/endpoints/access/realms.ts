@@ -1,9 +1,16 @@
 /** `/access/domains`: authentication realms. Properties of each type: pve-docs, "Authentication Realms", and the schema. */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { sha1Hex } from '../../base/random.ts'
 import type { Realm } from '../../model/access.ts'
-import type { ClusterConfig } from '../../model.ts'
-import { sha1Hex } from '../../random.ts'
-import { type Context, checkDigest, type Params, type Routes, requireEntry, withCfsLock } from '../../router.ts'
+import type { ClusterConfig } from '../../model/model.ts'
+import {
+  type Context,
+  checkDigest,
+  type Params,
+  type Routes,
+  requireEntry,
+  withCfsLock,
+} from '../../requests/router.ts'
 import { readDirectory } from './realm-sync.ts'
 
 export const routes: Routes = {

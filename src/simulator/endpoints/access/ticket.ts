@@ -1,10 +1,17 @@
 /** Tickets and passwords. */
-import { badParams, fail, forbidden, PveFault } from '../../fault.ts'
-import { isPassword, isTfaChallenge, makeCsrfToken, makeTfaChallenge, makeTicket, userOfTicket } from '../../login.ts'
+import { badParams, fail, forbidden, PveFault } from '../../base/fault.ts'
 import type { User } from '../../model/access.ts'
-import { logToCluster } from '../../model.ts'
-import { hasPrivileges, isValid, privilegesOn } from '../../permissions.ts'
-import { type Context, type Routes, requireEntry, withCfsLock } from '../../router.ts'
+import { logToCluster } from '../../model/model.ts'
+import {
+  isPassword,
+  isTfaChallenge,
+  makeCsrfToken,
+  makeTfaChallenge,
+  makeTicket,
+  userOfTicket,
+} from '../../requests/login.ts'
+import { hasPrivileges, isValid, privilegesOn } from '../../requests/permissions.ts'
+import { type Context, type Routes, requireEntry, withCfsLock } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /access/ticket': () => null,

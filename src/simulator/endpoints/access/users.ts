@@ -1,11 +1,11 @@
 /** Users and their API tokens. */
 
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
+import { splitList } from '../../base/properties.ts'
 import { removeUserAcl, type Token, type User } from '../../model/access.ts'
-import type { ClusterConfig } from '../../model.ts'
-import { authId } from '../../permissions.ts'
-import { splitList } from '../../properties.ts'
-import { bit, type Context, type Json, type Routes, requireEntry, withCfsLock } from '../../router.ts'
+import type { ClusterConfig } from '../../model/model.ts'
+import { authId } from '../../requests/permissions.ts'
+import { bit, type Context, type Json, type Routes, requireEntry, withCfsLock } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /access/users': listUsers,

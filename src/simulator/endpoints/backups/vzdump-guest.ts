@@ -1,11 +1,11 @@
 /** The backup of one guest: its volumes are read, and an archive is written that also has its configuration. */
 
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { GIB, MIB, renderBytes } from '../../base/sizes.ts'
 import type { GuestConfig } from '../../model/guests.ts'
 import type { Volume } from '../../model/storages.ts'
-import type { Context } from '../../router.ts'
-import { GIB, MIB, renderBytes } from '../../sizes.ts'
-import { logTime, type TaskHandle } from '../../tasks.ts'
+import type { Context } from '../../requests/router.ts'
+import { logTime, type TaskHandle } from '../../system/tasks.ts'
 import { checkLock, findGuest, whileLocked } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'

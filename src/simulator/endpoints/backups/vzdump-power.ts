@@ -1,7 +1,7 @@
 /** How a backup stops, pauses and starts a guest. Only some of these steps are tasks of their own. */
 import type { GuestConfig } from '../../model/guests.ts'
-import type { NodeContext } from '../../model.ts'
-import { canCleanUp, startTask, type TaskHandle } from '../../tasks.ts'
+import type { NodeContext } from '../../model/model.ts'
+import { canCleanUp, startTask, type TaskHandle } from '../../system/tasks.ts'
 import { findGuest } from '../guests/guest-configs.ts'
 import { kill, launch, setQmpStatus } from '../qemu/qemu-process.ts'
 

@@ -2,10 +2,10 @@
  * `vzdump`: one task backs up all guests of a call. After an error the others are still backed up, and the task ends with
  * `job errors`. Recorded in test/recordings/daily/backup.jsonl.gz.
  */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
 import { guestsOn } from '../../model/guests.ts'
-import type { Context, Json, Routes } from '../../router.ts'
-import { formatDuration, logTime, type TaskHandle } from '../../tasks.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
+import { formatDuration, logTime, type TaskHandle } from '../../system/tasks.ts'
 import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { backUpGuest } from './vzdump-guest.ts'
 

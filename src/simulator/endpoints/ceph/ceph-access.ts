@@ -1,11 +1,11 @@
 /** What Proxmox checks before a call reaches Ceph, with its errors. */
 import { BlockList, isIPv6 } from 'node:net'
+import { fail } from '../../base/fault.ts'
+import { sha1Hex } from '../../base/random.ts'
 import { hostOf, isAnswering } from '../../ceph/daemons.ts'
 import { updateCeph } from '../../ceph/run.ts'
-import { fail } from '../../fault.ts'
 import type { Ceph, CephDaemon } from '../../model/ceph.ts'
-import type { NodeContext, SimCluster, SimNode } from '../../model.ts'
-import { sha1Hex } from '../../random.ts'
+import type { NodeContext, SimCluster, SimNode } from '../../model/model.ts'
 
 const TIMEOUT_SECONDS = 5
 

@@ -1,17 +1,18 @@
 /** `/nodes/{node}/ceph/pool`. Erasure-coded pools are listed, but cannot be created here. */
+
+import { fail, PveFault } from '../../base/fault.ts'
 import { addPool, setGroupCount, storageFor } from '../../ceph/create.ts'
 import { DEFAULT_RULE, listRules, ruleOf } from '../../ceph/crush.ts'
 import { isIn } from '../../ceph/daemons.ts'
 import { sum } from '../../ceph/placement.ts'
 import { updateCeph } from '../../ceph/run.ts'
 import { rawRateOf } from '../../ceph/usage.ts'
-import { fail, PveFault } from '../../fault.ts'
 import type { Ceph, CephPool } from '../../model/ceph.ts'
+import { clusterNodes } from '../../model/model.ts'
+import { awaitStorageFigures } from '../../model/stats.ts'
 import { usedOn } from '../../model/storages.ts'
-import { clusterNodes } from '../../model.ts'
-import { type Context, type Json, type Params, type Routes, withCfsLock } from '../../router.ts'
-import { awaitStorageFigures } from '../../stats.ts'
-import type { Worker } from '../../tasks.ts'
+import { type Context, type Json, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
+import type { Worker } from '../../system/tasks.ts'
 import { configuredCeph, connect } from './ceph-access.ts'
 
 export const routes: Routes = {

@@ -1,9 +1,10 @@
 /** Ceph's verdict on stopping or destroying a daemon. Proxmox itself does not ask for it before it does either. */
+
+import { fail, PveFault } from '../../base/fault.ts'
 import { isMajority } from '../../ceph/daemons.ts'
 import { actingOsds, allGroups, missingCopyCount } from '../../ceph/placement.ts'
-import { fail, PveFault } from '../../fault.ts'
 import type { Ceph } from '../../model/ceph.ts'
-import type { Context, Routes } from '../../router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { connect, connectToManager } from './ceph-access.ts'
 
 export const routes: Routes = { 'GET /nodes/{node}/ceph/cmd-safety': judge }

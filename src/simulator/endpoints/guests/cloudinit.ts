@@ -2,11 +2,12 @@
  * `/nodes/{node}/qemu/{vmid}/cloudinit`: what the cloud-init drive tells the system of a VM. Changes reach the drive of a
  * running VM only when it is written again. Recorded in test/recordings/daily/cloudinit.jsonl.gz.
  */
+
+import { parseProperties } from '../../base/properties.ts'
+import { sha1Hex } from '../../base/random.ts'
 import { isNetKey, parseNet } from '../../model/drives.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
-import { parseProperties } from '../../properties.ts'
-import { sha1Hex } from '../../random.ts'
-import type { Context, Routes } from '../../router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { findGuest } from './guest-configs.ts'
 import { isCloudinitKey } from './guest-update.ts'
 

@@ -2,15 +2,15 @@
  * The QEMU guest agent. It runs in a VM that was started with the option `agent` and whose system reacts to ACPI requests
  * (qemu-process.ts). Recorded in test/recordings/daily/agent.jsonl.gz.
  */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { parseProperties } from '../../base/properties.ts'
+import { MIB } from '../../base/sizes.ts'
 import { isNetKey, parseNet } from '../../model/drives.ts'
 import { type GuestFileSystem, listFileSystems } from '../../model/file-systems.ts'
 import { bootTimeOf, type GuestProcess, hasAgent } from '../../model/guests.ts'
+import { countCores, getMemoryBytes, guestFigures } from '../../model/stats.ts'
 import { isBlockedByStorage } from '../../model/storages.ts'
-import { parseProperties } from '../../properties.ts'
-import type { Context, Json, Routes } from '../../router.ts'
-import { MIB } from '../../sizes.ts'
-import { countCores, getMemoryBytes, guestFigures } from '../../stats.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
 import { findGuest } from './guest-configs.ts'
 import { exec, execStatus, readFile, writeFile } from './guest-programs.ts'
 

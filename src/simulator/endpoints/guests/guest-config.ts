@@ -1,6 +1,6 @@
 /** Reads the configuration of VMs and containers. */
 import type { GuestConfig, GuestSnapshot, GuestType } from '../../model/guests.ts'
-import type { Context, Json, Routes } from '../../router.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
 import { findGuest, findSnapshot, guestDigest } from './guest-configs.ts'
 import { withPending } from './guest-update.ts'
 import { shownKeys } from './guest-values.ts'

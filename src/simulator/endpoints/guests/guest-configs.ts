@@ -1,12 +1,12 @@
 /** Guests' configuration files: finds, checks, changes and deletes them. */
 
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { splitList } from '../../base/properties.ts'
+import { sha1Hex } from '../../base/random.ts'
 import type { ConfigKeys, GuestConfig, GuestSnapshot, GuestType } from '../../model/guests.ts'
-import { isQuorate, type NodeContext, takePid, viewOf } from '../../model.ts'
-import { splitList } from '../../properties.ts'
-import { sha1Hex } from '../../random.ts'
-import type { Context } from '../../router.ts'
-import { currentName, reportedName } from '../../stats.ts'
+import { isQuorate, type NodeContext, takePid, viewOf } from '../../model/model.ts'
+import { currentName, reportedName } from '../../model/stats.ts'
+import type { Context } from '../../requests/router.ts'
 
 const FOLDERS = { qemu: 'qemu-server', lxc: 'lxc' }
 

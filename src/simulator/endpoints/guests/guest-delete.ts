@@ -1,14 +1,14 @@
 /** Deletes VMs and containers. Only a lock is reported in the task, other errors at once. */
 
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { splitList } from '../../base/properties.ts'
 import { dropFromRules } from '../../ha/config.ts'
 import { listDisks, listUnusedDisks } from '../../model/drives.ts'
 import { formatSid, type GuestConfig, type GuestType, guestName } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
 import { isStorageOnNode } from '../../model/storages.ts'
-import { splitList } from '../../properties.ts'
-import type { Context, Json, Routes } from '../../router.ts'
-import type { TaskHandle } from '../../tasks.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { TaskHandle } from '../../system/tasks.ts'
 import { checkRootOnly } from '../qemu/qemu-rights.ts'
 import { ownVolume } from '../qemu/qemu-volumes.ts'
 import { activate, findVolume } from '../storage/storage-access.ts'

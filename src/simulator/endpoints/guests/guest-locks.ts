@@ -2,9 +2,9 @@
  * File locks of a node: only one task at a time works on a guest, but several clones of it can run together. Recorded in
  * test/recordings/race.jsonl.gz.
  */
-import { fail } from '../../fault.ts'
-import type { NodeContext, SimNode } from '../../model.ts'
-import type { Worker } from '../../tasks.ts'
+import { fail } from '../../base/fault.ts'
+import type { NodeContext, SimNode } from '../../model/model.ts'
+import type { Worker } from '../../system/tasks.ts'
 
 const WAIT_SECONDS = 10
 const POLL_SECONDS = 0.25

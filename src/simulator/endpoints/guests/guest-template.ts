@@ -1,10 +1,10 @@
 /** POST `template`, and `feature`: whether a guest can be cloned, copied or have snapshots. */
 
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
 import { driveValue, isCdrom, isCloudinit, isPath, listDisks, listDrives, listMounts } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig, GuestType } from '../../model/guests.ts'
-import { clusterNodes, type NodeContext } from '../../model.ts'
-import { bit, type Context, type Routes } from '../../router.ts'
+import { clusterNodes, type NodeContext } from '../../model/model.ts'
+import { bit, type Context, type Routes } from '../../requests/router.ts'
 import { findStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
 import { type Feature, hasFeature, isShared } from '../storage/storage-types.ts'
 import { makeBase } from '../storage/storage-volumes.ts'

@@ -2,12 +2,12 @@
  * Changes the configuration of a VM or container. As in Proxmox, each change is first pending. All of them take effect at once
  * for a guest that is off, and some of them while it runs.
  */
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
+import { splitList } from '../../base/properties.ts'
 import { isCdrom, isDriveKey, isMountKey, isNetKey, isUnusedKey, listDisks, parseDrive } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
-import type { NodeContext } from '../../model.ts'
-import { splitList } from '../../properties.ts'
-import type { Worker } from '../../tasks.ts'
+import type { NodeContext } from '../../model/model.ts'
+import type { Worker } from '../../system/tasks.ts'
 import { ownVolume } from '../qemu/qemu-volumes.ts'
 import { deleteVolume } from '../storage/storage-volumes.ts'
 import { checkProtection, editGuest, findGuestOnNode } from './guest-configs.ts'

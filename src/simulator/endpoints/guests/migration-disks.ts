@@ -1,7 +1,8 @@
 /** Local disks of a guest that migrates: copied while it is stopped, mirrored by QEMU while it runs. */
+
+import { MIB, renderBytes } from '../../base/sizes.ts'
 import { isDriveKey, parseDrive, printDrive } from '../../model/drives.ts'
-import type { NodeContext } from '../../model.ts'
-import { MIB, renderBytes } from '../../sizes.ts'
+import type { NodeContext } from '../../model/model.ts'
 import { logMirrorEnd, mirrorProgress, supportedFormat } from '../qemu/qemu-copy.ts'
 import { type FoundVolume, findVolume, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { waitInSteps } from '../storage/storage-copy.ts'

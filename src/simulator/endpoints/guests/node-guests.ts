@@ -2,11 +2,11 @@
  * `startall` and `stopall`, which a node also runs when it boots and when it shuts down. Both end with OK whatever happens to
  * the guests: test/recordings/operations/all.jsonl.gz. Their order: test/recordings/maintenance/shutdown.jsonl.gz.
  */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
 import { formatSid, type GuestConfig, guestName, guestsOn } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
-import { isQuorate, type NodeContext, type SimNode, viewOf } from '../../model.ts'
-import type { Context, Json, Routes } from '../../router.ts'
+import { isQuorate, type NodeContext, type SimNode, viewOf } from '../../model/model.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
 import {
   hasFailed,
   isTaskRunning,
@@ -15,7 +15,7 @@ import {
   type TaskHandle,
   type TaskRecord,
   type TaskRun,
-} from '../../tasks.ts'
+} from '../../system/tasks.ts'
 import { containerShutdown, containerStart } from '../lxc/lxc-power.ts'
 import { shutdownWorker, startWorker, stopWorker } from '../qemu/qemu-power.ts'
 

@@ -1,7 +1,7 @@
 /** `/cluster/ha/groups`: replaced by rules in 9.0, where every call fails. */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
 import { groupsDigest } from '../../ha/config.ts'
-import { type Context, checkDigest, checkQuorum, type Routes, requireEntry } from '../../router.ts'
+import { type Context, checkDigest, checkQuorum, type Routes, requireEntry } from '../../requests/router.ts'
 import { hasOnlyRules } from './ha-resources.ts'
 import { type Options, readKeys, updatedKeys, withHaLock } from './ha-sections.ts'
 

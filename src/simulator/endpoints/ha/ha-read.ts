@@ -2,8 +2,8 @@
 import { needsAgent } from '../../ha/lrm.ts'
 import { requestedState } from '../../ha/service-states.ts'
 import type { HaLrmStatus, HaResource, HaService } from '../../model/ha.ts'
-import { isPve9, isQuorate } from '../../model.ts'
-import { bit, type Context, type Json, type Routes } from '../../router.ts'
+import { isPve9, isQuorate } from '../../model/model.ts'
+import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /cluster/ha'({ sim }) {

@@ -2,12 +2,12 @@
  * `/cluster/ha/resources`: the guests that HA manages. Also the calls that only queue a command for the CRM. Recorded in
  * test/recordings/ha.jsonl.gz and err.jsonl.gz.
  */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
 import { dropFromRules, resourcesDigest } from '../../ha/config.ts'
 import { readRules } from '../../ha/rules.ts'
 import { type HaResource, isHaManaged } from '../../model/ha.ts'
-import { isPve9 } from '../../model.ts'
-import { type Context, checkDigest, checkQuorum, type Json, type Routes, requireEntry } from '../../router.ts'
+import { isPve9 } from '../../model/model.ts'
+import { type Context, checkDigest, checkQuorum, type Json, type Routes, requireEntry } from '../../requests/router.ts'
 import { type Options, readKeys, sidParam, updatedKeys, withHaLock } from './ha-sections.ts'
 
 export const routes: Routes = {

@@ -3,14 +3,14 @@
  * err.jsonl.gz.
  */
 
-import { fail, PveFault } from '../../fault.ts'
+import { fail, PveFault } from '../../base/fault.ts'
+import { splitList } from '../../base/properties.ts'
 import { parseNodes, rulesDigest } from '../../ha/config.ts'
 import { ruleFaults } from '../../ha/feasibility.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
 import type { HaRule } from '../../model/ha.ts'
-import { clusterNodes } from '../../model.ts'
-import { splitList } from '../../properties.ts'
-import { type Context, checkDigest, checkQuorum, type Json, type Routes, requireEntry } from '../../router.ts'
+import { clusterNodes } from '../../model/model.ts'
+import { type Context, checkDigest, checkQuorum, type Json, type Routes, requireEntry } from '../../requests/router.ts'
 import { type Options, readKeys, updatedKeys, withHaLock } from './ha-sections.ts'
 
 export const routes: Routes = {

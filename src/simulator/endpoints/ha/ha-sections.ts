@@ -1,7 +1,7 @@
 /** What the changing calls below /cluster/ha share: the lock, the keys of a section, the ids of resources. */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
 import { type ConfigKeys, formatSid } from '../../model/guests.ts'
-import { type Context, requireEntry, withCfsLock } from '../../router.ts'
+import { type Context, requireEntry, withCfsLock } from '../../requests/router.ts'
 
 /** See `withCfsLock`. */
 export const withHaLock = (ctx: Context, prefix: string, change: () => void) =>

@@ -1,9 +1,9 @@
 /** POST `/nodes/{node}/lxc/{vmid}/clone`: a full copy of a container, or a linked clone of a template. */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
 import { type DriveEntry, driveValue, isMountKey, listDisks, parseDrive } from '../../model/drives.ts'
 import { type ConfigKeys, type GuestConfig, guestName } from '../../model/guests.ts'
-import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
-import { canCleanUp, type TaskHandle } from '../../tasks.ts'
+import { type Context, checkQuorum, type Json, type Routes } from '../../requests/router.ts'
+import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
 import { addGuest, checkLock, editGuest, findGuest, findSnapshot, forgetGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { withNewMacs } from '../guests/guest-values.ts'

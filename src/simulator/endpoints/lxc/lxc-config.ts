@@ -1,6 +1,7 @@
 /** Changes the configuration and the volumes of containers. Recorded in test/recordings/daily/lxc.jsonl.gz. */
 
-import { badParams, fail, forbidden, PveFault } from '../../fault.ts'
+import { badParams, fail, forbidden, PveFault } from '../../base/fault.ts'
+import { GIB, parseSize } from '../../base/sizes.ts'
 import {
   type Drive,
   driveValue,
@@ -11,10 +12,9 @@ import {
   sizeOfDrive,
 } from '../../model/drives.ts'
 import type { GuestConfig } from '../../model/guests.ts'
-import type { Context, Json, Routes } from '../../router.ts'
-import { checkDigest } from '../../router.ts'
-import { GIB, parseSize } from '../../sizes.ts'
-import type { TaskHandle } from '../../tasks.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
+import { checkDigest } from '../../requests/router.ts'
+import type { TaskHandle } from '../../system/tasks.ts'
 import { checkLock, checkProtection, editGuest, findGuest, guestDigest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { addUnused, changeConfig } from '../guests/guest-update.ts'

@@ -3,12 +3,12 @@
  * test/recordings/daily/lxc.jsonl.gz and backup.jsonl.gz.
  */
 
-import { fail, forbidden } from '../../fault.ts'
+import { fail, forbidden } from '../../base/fault.ts'
+import { GIB, renderBytes } from '../../base/sizes.ts'
 import { isMountKey, isUnusedKey, listDisks, parseDrive, printDrive, sizeOfDrive } from '../../model/drives.ts'
 import { type ConfigKeys, guestName } from '../../model/guests.ts'
-import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
-import { GIB, renderBytes } from '../../sizes.ts'
-import { canCleanUp, type TaskHandle } from '../../tasks.ts'
+import { type Context, checkQuorum, type Json, type Routes } from '../../requests/router.ts'
+import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
 import { addGuest, editGuest, findGuestOnNode, forgetGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { readConfigKeys, withNewMacs } from '../guests/guest-values.ts'

@@ -3,12 +3,12 @@
  * again on the target. Recorded in test/recordings/daily/lxc.jsonl.gz.
  */
 
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
 import { isMarkedShared, isPath, listDisks, listMounts, listUnusedDisks } from '../../model/drives.ts'
+import type { NodeContext, SimNode } from '../../model/model.ts'
 import { moveGuest, replicatedVolumes } from '../../model/replication.ts'
-import type { NodeContext, SimNode } from '../../model.ts'
-import { bit, type Context, type Json, type Routes } from '../../router.ts'
-import { canCleanUp, type TaskRun } from '../../tasks.ts'
+import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
+import { canCleanUp, type TaskRun } from '../../system/tasks.ts'
 import { checkLock, editGuest, findGuest, unlock } from '../guests/guest-configs.ts'
 import { haMigrate, haSid } from '../guests/guest-ha.ts'
 import { withMigrationLock } from '../guests/guest-locks.ts'

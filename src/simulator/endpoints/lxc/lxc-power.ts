@@ -1,10 +1,10 @@
 /** Starts and stops containers. Unlike for VMs, a wrong state is an error of the call: test/recordings/daily/lxc.jsonl.gz. */
 
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
 import { listDisks, listUsedStorages } from '../../model/drives.ts'
-import type { NodeContext } from '../../model.ts'
-import { type Context, checkQuorum, type Routes } from '../../router.ts'
-import type { TaskRun } from '../../tasks.ts'
+import type { NodeContext } from '../../model/model.ts'
+import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
+import type { TaskRun } from '../../system/tasks.ts'
 import { checkLock, findGuest } from '../guests/guest-configs.ts'
 import { haSid, haStart, haStop } from '../guests/guest-ha.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'

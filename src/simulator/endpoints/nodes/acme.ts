@@ -1,6 +1,6 @@
 /** The renewal of a node's ACME certificate. Not recorded. The simulated node lists the certificate, but does not serve it. */
-import { fail } from '../../fault.ts'
-import type { Context, Routes } from '../../router.ts'
+import { fail } from '../../base/fault.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 
 export const routes: Routes = { 'PUT /nodes/{node}/certificates/acme/certificate': renew }
 

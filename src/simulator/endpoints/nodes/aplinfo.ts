@@ -1,7 +1,7 @@
 /** `aplinfo`: the container templates that Proxmox offers for download, as on the day of the recordings. */
 import { createHash } from 'node:crypto'
-import { badParams } from '../../fault.ts'
-import type { Context, Json, Routes } from '../../router.ts'
+import { badParams } from '../../base/fault.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
 import { incomingFile, startDownload } from '../storage/storage-download.ts'
 
 export const routes: Routes = {

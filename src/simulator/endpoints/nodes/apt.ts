@@ -1,8 +1,8 @@
 /** A node's repositories and packages. The handles and files are those of Proxmox's library proxmox-apt. */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { sha1Hex } from '../../base/random.ts'
 import { configuredRepositories, describeRepository, refreshErrors, standardHandles } from '../../model/repositories.ts'
-import { sha1Hex } from '../../random.ts'
-import { bit, type Context, type Routes } from '../../router.ts'
+import { bit, type Context, type Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/apt/repositories': repositories,

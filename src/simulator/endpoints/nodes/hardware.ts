@@ -1,7 +1,7 @@
 /** A node's PCI devices, certificates, and the CPU models and machine types of its QEMU. */
 import { X509Certificate } from 'node:crypto'
-import type { NodeCertificate } from '../../model.ts'
-import type { Context, Routes } from '../../router.ts'
+import type { NodeCertificate } from '../../model/model.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { routes as apt } from './apt.ts'
 
 export const routes: Routes = {

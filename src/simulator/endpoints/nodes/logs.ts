@@ -2,11 +2,11 @@
  * A node's journal: `syslog` is the output of `journalctl -o short`, `journal` that of mini-journalreader. Unlike journalctl,
  * `syslog` passes control characters on, so that clients meet the worst case.
  */
-import { fail, type PveFault } from '../../fault.ts'
+import { fail, type PveFault } from '../../base/fault.ts'
 import { type JournalEntry, updateJournal } from '../../logs/journal.ts'
 import { createStamper, parseLocalTime } from '../../logs/local-time.ts'
-import { type Context, GzipReply, Reply, type Routes } from '../../router.ts'
-import { logTime } from '../../tasks.ts'
+import { type Context, GzipReply, Reply, type Routes } from '../../requests/router.ts'
+import { logTime } from '../../system/tasks.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/syslog': readSyslog,

@@ -1,9 +1,9 @@
 /** The network interfaces of a node. Changes are in `interfaces.new` until they are applied or reverted. */
-import { badParams } from '../../fault.ts'
-import { lineDiff, renderInterfaces } from '../../interfaces-file.ts'
+import { badParams } from '../../base/fault.ts'
+import { splitList } from '../../base/properties.ts'
 import type { NetworkInterface } from '../../model/hardware.ts'
-import { splitList } from '../../properties.ts'
-import { type Context, Reply, type Routes } from '../../router.ts'
+import { type Context, Reply, type Routes } from '../../requests/router.ts'
+import { lineDiff, renderInterfaces } from '../../system/interfaces-file.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/network': list,

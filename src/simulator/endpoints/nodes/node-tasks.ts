@@ -1,6 +1,6 @@
 /** A node's tasks: lists, status, log, stop. Recorded in test/recordings/tasks.jsonl.gz and task.jsonl.gz. */
-import { badParams, fail } from '../../fault.ts'
-import { type Context, Reply, type Routes } from '../../router.ts'
+import { badParams, fail } from '../../base/fault.ts'
+import { type Context, Reply, type Routes } from '../../requests/router.ts'
 import {
   findTask,
   isTaskRunning,
@@ -9,7 +9,7 @@ import {
   type TaskRecord,
   taskOwner,
   type UpidParts,
-} from '../../tasks.ts'
+} from '../../system/tasks.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/tasks': list,

@@ -1,15 +1,15 @@
 /** A node's version, status, time and settings, and the commands that shut it down or wake it. */
 
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
+import { sha1Hex } from '../../base/random.ts'
 import { utcOffset } from '../../logs/local-time.ts'
+import { nodeByName, type SimNode } from '../../model/model.ts'
 import { managerVersion, runningKernel } from '../../model/packages.ts'
-import { nodeByName, type SimNode } from '../../model.ts'
-import { powerOn, shutDown } from '../../power.ts'
-import { sha1Hex } from '../../random.ts'
-import type { Context, Routes } from '../../router.ts'
-import { measureNode, nodeFigures, noise } from '../../stats.ts'
+import { measureNode, nodeFigures, noise } from '../../model/stats.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { routes as terminal } from '../../terminal/termproxy.ts'
 import { routes as logs } from './logs.ts'
+import { powerOn, shutDown } from './node-power.ts'
 
 export const routes: Routes = {
   ...terminal,

@@ -2,13 +2,13 @@
  * `rrddata`: figures of the past, oldest first. The simulation does not store them: it computes the load of that time, and
  * repeats the present value of everything else.
  */
-import { fail } from '../../fault.ts'
-import { countTraffic } from '../../load.ts'
+import { fail } from '../../base/fault.ts'
 import { findProcess } from '../../model/guests.ts'
+import { countTraffic } from '../../model/load.ts'
+import { isPve9, nodeByName } from '../../model/model.ts'
+import { guestFigures, guestUse, hostMemory, INTERVAL, measureNode, nodeFigures } from '../../model/stats.ts'
 import { findBacking } from '../../model/storages.ts'
-import { isPve9, nodeByName } from '../../model.ts'
-import type { Context, Json, Routes } from '../../router.ts'
-import { guestFigures, guestUse, hostMemory, INTERVAL, measureNode, nodeFigures } from '../../stats.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
 import { findStorage } from '../storage/storage-access.ts'
 import { measureSpace } from '../storage/storage-status.ts'
 

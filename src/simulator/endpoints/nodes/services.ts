@@ -1,7 +1,8 @@
 /** A node's systemd services. */
-import { renewCertificate } from '../../join.ts'
-import { emit, type SimNode } from '../../model.ts'
-import type { Context, Routes } from '../../router.ts'
+
+import { emit, type SimNode } from '../../model/model.ts'
+import type { Context, Routes } from '../../requests/router.ts'
+import { renewCertificate } from '../../system/join.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/services': ({ node }) => Object.keys(DESCRIPTIONS).map((service) => stateOf(node, service)),

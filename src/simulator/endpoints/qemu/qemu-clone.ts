@@ -2,7 +2,7 @@
  * Clones a VM. The new configuration appears soon after the call, with the lock `clone`, and gets its disks one by one. Until it
  * appears, a second call for the same new VMID gets a task too, which then fails. test/recordings/race.jsonl.gz shows that.
  */
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
 import {
   type DriveEntry,
   isCloudinit,
@@ -15,8 +15,8 @@ import {
 } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
 import { isStorageOnNode } from '../../model/storages.ts'
-import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
-import { canCleanUp, type TaskHandle } from '../../tasks.ts'
+import { type Context, checkQuorum, type Json, type Routes } from '../../requests/router.ts'
+import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
 import {
   addGuest,
   checkLock,

@@ -2,10 +2,10 @@
  * Monitor, keys and consoles of a VM. Nobody connects to a console, so its task ends with a timeout. Recorded in
  * test/recordings/guest.jsonl.gz.
  */
-import { fail } from '../../fault.ts'
-import { authId } from '../../permissions.ts'
-import type { Context, Json, Routes } from '../../router.ts'
-import { isTaskRunning } from '../../tasks.ts'
+import { fail } from '../../base/fault.ts'
+import { authId } from '../../requests/permissions.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
+import { isTaskRunning } from '../../system/tasks.ts'
 import { findGuest, requireRunning } from '../guests/guest-configs.ts'
 
 export const routes: Routes = {

@@ -2,11 +2,11 @@
  * POST `/nodes/{node}/qemu`. The configuration exists from the first moment, with the lock `create` and the description;
  * the task creates the disks. Recorded in test/recordings/qemu.jsonl.gz and race.jsonl.gz.
  */
-import { fail, forbidden } from '../../fault.ts'
+import { fail, forbidden } from '../../base/fault.ts'
 import { defaultBoot } from '../../model/drives.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
-import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
-import { canCleanUp, type TaskHandle } from '../../tasks.ts'
+import { type Context, checkQuorum, type Json, type Routes } from '../../requests/router.ts'
+import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
 import { addGuest, editGuest, forgetGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { identityKeys, QEMU_VERSIONS, readConfigKeys } from '../guests/guest-values.ts'

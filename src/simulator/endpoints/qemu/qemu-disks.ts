@@ -1,5 +1,6 @@
 /** Makes a VM's disk larger, and moves it to another storage. */
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
+import { parseSize } from '../../base/sizes.ts'
 import {
   type Drive,
   driveValue,
@@ -12,9 +13,8 @@ import {
   printDrive,
 } from '../../model/drives.ts'
 import type { GuestConfig } from '../../model/guests.ts'
-import type { Context, Json, Routes } from '../../router.ts'
-import { parseSize } from '../../sizes.ts'
-import { canCleanUp, type TaskHandle, type Worker } from '../../tasks.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
+import { canCleanUp, type TaskHandle, type Worker } from '../../system/tasks.ts'
 import { checkGuestDigest, checkLock, editGuest, findGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { addUnused } from '../guests/guest-update.ts'

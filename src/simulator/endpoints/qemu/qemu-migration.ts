@@ -3,7 +3,8 @@
  * network of one gigabit.
  */
 
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { MIB, renderBytes } from '../../base/sizes.ts'
 import {
   type DriveEntry,
   isCdrom,
@@ -18,12 +19,11 @@ import {
 } from '../../model/drives.ts'
 import { bootTimeOf, type ConfigKeys, type GuestConfig } from '../../model/guests.ts'
 import { listMappedDevices, unmappedDevicesOn } from '../../model/mappings.ts'
+import { isPve9, type NodeContext, type SimNode } from '../../model/model.ts'
 import { moveGuest, replicatedVolumes } from '../../model/replication.ts'
+import { guestFigures, keepReportedFigures } from '../../model/stats.ts'
 import { isBlockedByStorage } from '../../model/storages.ts'
-import { isPve9, type NodeContext, type SimNode } from '../../model.ts'
-import { MIB, renderBytes } from '../../sizes.ts'
-import { guestFigures, keepReportedFigures } from '../../stats.ts'
-import { canCleanUp, isInterrupted, type TaskRun } from '../../tasks.ts'
+import { canCleanUp, isInterrupted, type TaskRun } from '../../system/tasks.ts'
 import { checkLock, editGuest, findGuest, unlock } from '../guests/guest-configs.ts'
 import { withMigrationLock } from '../guests/guest-locks.ts'
 import { aborted, connect, type Migration, type MigrationOptions, newMigration } from '../guests/migration.ts'

@@ -3,10 +3,10 @@
  * For VMs under HA the calls only send a request to HA: ha.jsonl.gz.
  */
 
-import { fail } from '../../fault.ts'
-import { isRunning, type NodeContext } from '../../model.ts'
-import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
-import { startTask, type TaskHandle, type TaskRun } from '../../tasks.ts'
+import { fail } from '../../base/fault.ts'
+import { isRunning, type NodeContext } from '../../model/model.ts'
+import { type Context, checkQuorum, type Json, type Routes } from '../../requests/router.ts'
+import { startTask, type TaskHandle, type TaskRun } from '../../system/tasks.ts'
 import { checkLock, findGuest, findGuestOnNode, requireGuest, requireRunning } from '../guests/guest-configs.ts'
 import { haSid, haStart, haStop } from '../guests/guest-ha.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'

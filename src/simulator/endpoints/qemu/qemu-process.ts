@@ -5,17 +5,17 @@
  * `acpi: 0`) it does not react, like a VM without an operating system.
  */
 
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { MIB } from '../../base/sizes.ts'
 import { guestEndMessages, logGuestStart } from '../../logs/guest-messages.ts'
 import { writeLog } from '../../logs/journal.ts'
 import { isCloudinit, isNetKey, isVolume, listDrives, listUsedStorages, parseNet } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig, GuestProcess } from '../../model/guests.ts'
 import { unmappedDevicesOn } from '../../model/mappings.ts'
+import { emit, isQuorate, type NodeContext, takePid, viewOf } from '../../model/model.ts'
+import { countCores, currentName, getMemoryBytes, keepReportedFigures } from '../../model/stats.ts'
 import { backingKey, hasDiskOnFullStorage, isBlockedByStorage, type PoolCondition } from '../../model/storages.ts'
-import { emit, isQuorate, type NodeContext, takePid, viewOf } from '../../model.ts'
-import { MIB } from '../../sizes.ts'
-import { countCores, currentName, getMemoryBytes, keepReportedFigures } from '../../stats.ts'
-import { isTaskRunning, stopTask, type TaskHandle, type Worker } from '../../tasks.ts'
+import { isTaskRunning, stopTask, type TaskHandle, type Worker } from '../../system/tasks.ts'
 import { findGuestOnNode, hasTag, requireRunning } from '../guests/guest-configs.ts'
 import { applyPending } from '../guests/guest-update.ts'
 import { activate, findVolume, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'

@@ -1,5 +1,5 @@
 /** The privileges that each key of a VM's configuration needs, in addition to those of the endpoint. */
-import { badParams, fail, forbidden } from '../../fault.ts'
+import { badParams, fail, forbidden } from '../../base/fault.ts'
 import {
   isCdrom,
   isCloudinit,
@@ -12,7 +12,7 @@ import {
   parseNet,
 } from '../../model/drives.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
-import type { Context } from '../../router.ts'
+import type { Context } from '../../requests/router.ts'
 import { newCloudinit, newDisk } from '../guests/guest-values.ts'
 import { findStorage, splitVolid } from '../storage/storage-access.ts'
 import { parseVolumeName } from '../storage/storage-types.ts'

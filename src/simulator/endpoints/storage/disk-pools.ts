@@ -1,8 +1,8 @@
 /** The ZFS pools and thin pools on the disks of a node. */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { type SimNode, viewOf } from '../../model/model.ts'
 import { type DiskPool, usedOn, type ZfsDevice } from '../../model/storages.ts'
-import { type SimNode, viewOf } from '../../model.ts'
-import type { Context, Json, Routes } from '../../router.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/disks/zfs': listZfsPools,

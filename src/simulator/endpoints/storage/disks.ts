@@ -1,9 +1,9 @@
 /** The disks of a node. */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { MIB } from '../../base/sizes.ts'
 import type { DiskDevice } from '../../model/hardware.ts'
-import type { SimNode } from '../../model.ts'
-import { bit, type Context, type Json, type Routes } from '../../router.ts'
-import { MIB } from '../../sizes.ts'
+import type { SimNode } from '../../model/model.ts'
+import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/disks/list': list,

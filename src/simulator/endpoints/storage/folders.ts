@@ -1,5 +1,5 @@
 /** The folders of the API: GET lists what is below them. */
-import type { Routes } from '../../router.ts'
+import type { Routes } from '../../requests/router.ts'
 
 /** The key of each entry, then the entries. */
 const FOLDERS: Record<string, string> = {

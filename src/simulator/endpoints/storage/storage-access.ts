@@ -1,9 +1,16 @@
 /** Finds storages and volumes, with Proxmox's errors. */
-import { fail, PveFault } from '../../fault.ts'
+import { fail, PveFault } from '../../base/fault.ts'
+import {
+  type ClusterConfig,
+  isQuorate,
+  type NodeContext,
+  type SimCluster,
+  type SimNode,
+  viewOf,
+} from '../../model/model.ts'
 import { type Backing, findBacking, isStorageOnNode, type StorageEntry, type Volume } from '../../model/storages.ts'
-import { type ClusterConfig, isQuorate, type NodeContext, type SimCluster, type SimNode, viewOf } from '../../model.ts'
-import { requireEntry } from '../../router.ts'
-import type { Worker } from '../../tasks.ts'
+import { requireEntry } from '../../requests/router.ts'
+import type { Worker } from '../../system/tasks.ts'
 import { getLayout, isShared, mountPoint } from './storage-types.ts'
 
 export const findStorage = (config: ClusterConfig, storage: string): StorageEntry =>

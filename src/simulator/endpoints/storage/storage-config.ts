@@ -1,14 +1,14 @@
 /** `/storage`: the sections of storage.cfg. */
 
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
+import { splitList } from '../../base/properties.ts'
+import { sha1Hex } from '../../base/random.ts'
+import type { ClusterConfig, SimNode } from '../../model/model.ts'
+import { clusterNodes, isRunning } from '../../model/model.ts'
+import { awaitStorageFigures } from '../../model/stats.ts'
 import type { Backing, StorageEntry } from '../../model/storages.ts'
 import { backingKey, isStorageOnNode } from '../../model/storages.ts'
-import type { ClusterConfig, SimNode } from '../../model.ts'
-import { clusterNodes, isRunning } from '../../model.ts'
-import { splitList } from '../../properties.ts'
-import { sha1Hex } from '../../random.ts'
-import { type Context, checkDigest, type Json, type Params, type Routes, withCfsLock } from '../../router.ts'
-import { awaitStorageFigures } from '../../stats.ts'
+import { type Context, checkDigest, type Json, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
 import { activate, findStorage, folderOn, logIn, newFolder, splitVolid } from './storage-access.ts'
 import { isFixed, isShared, takesProperty, typeFacts, volumePath } from './storage-types.ts'
 

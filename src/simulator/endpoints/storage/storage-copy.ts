@@ -1,7 +1,7 @@
 /** Copies of disks: how long they take, and the progress in the task log. */
-import { fail } from '../../fault.ts'
-import { renderBytes } from '../../sizes.ts'
-import type { TaskHandle } from '../../tasks.ts'
+import { fail } from '../../base/fault.ts'
+import { renderBytes } from '../../base/sizes.ts'
+import type { TaskHandle } from '../../system/tasks.ts'
 import type { FoundVolume } from './storage-access.ts'
 import { freeOn, isThin } from './storage-volumes.ts'
 

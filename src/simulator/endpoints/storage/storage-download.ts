@@ -3,12 +3,12 @@
  * `.invalid` cannot be resolved, one in 127.0.0.0/8 refuses the connection, a path with `404` is not found, and a checksum of
  * one repeated digit does not match. A URL with `notimage` is no qcow2 image.
  */
-import { badParams, fail } from '../../fault.ts'
+import { badParams, fail } from '../../base/fault.ts'
+import { sha1Hex } from '../../base/random.ts'
+import { MIB } from '../../base/sizes.ts'
 import type { Backing, StorageEntry } from '../../model/storages.ts'
-import { sha1Hex } from '../../random.ts'
-import type { Context, Json, Routes } from '../../router.ts'
-import { MIB } from '../../sizes.ts'
-import { logTime, type TaskHandle } from '../../tasks.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
+import { logTime, type TaskHandle } from '../../system/tasks.ts'
 import { activate, requireEnabledStorage } from './storage-access.ts'
 import { getLayout, parseVolumeName, volumePath } from './storage-types.ts'
 import { freeOn } from './storage-volumes.ts'

@@ -1,9 +1,9 @@
 /** `/nodes/{node}/scan` and `disks/lvm`: what can become a storage. */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { MIB } from '../../base/sizes.ts'
+import { type ClusterConfig, type SimCluster, type SimNode, viewOf } from '../../model/model.ts'
 import { type Backing, findBacking } from '../../model/storages.ts'
-import { type ClusterConfig, type SimCluster, type SimNode, viewOf } from '../../model.ts'
-import type { Context, Json, Routes } from '../../router.ts'
-import { MIB } from '../../sizes.ts'
+import type { Context, Json, Routes } from '../../requests/router.ts'
 import { routes as diskPools } from './disk-pools.ts'
 
 const EXTENT = 4 * MIB

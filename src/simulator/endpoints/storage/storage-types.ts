@@ -2,7 +2,7 @@
  * The types of storage: properties in storage.cfg, contents, image formats, names of volumes. Source: pve-docs, chapter
  * "Proxmox VE Storage", and the API schema.
  */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
 import type { StorageEntry, Volume } from '../../model/storages.ts'
 
 /** How a type stores images. It decides about error texts and used space. */

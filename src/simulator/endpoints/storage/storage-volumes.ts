@@ -2,12 +2,12 @@
  * Creates, resizes, clones and deletes volumes. Thick storages use the whole size at once, thin ones only what was written.
  * The texts are those of qemu-img, LVM, ZFS and Ceph.
  */
-import { fail } from '../../fault.ts'
+import { fail } from '../../base/fault.ts'
+import { GIB, MIB } from '../../base/sizes.ts'
+import type { NodeContext } from '../../model/model.ts'
 import type { Backing, StorageEntry, Volume } from '../../model/storages.ts'
 import { usedOn } from '../../model/storages.ts'
-import type { NodeContext } from '../../model.ts'
-import { GIB, MIB } from '../../sizes.ts'
-import type { Worker } from '../../tasks.ts'
+import type { Worker } from '../../system/tasks.ts'
 import { activate, type FoundVolume, findVolume, withStorageLock } from './storage-access.ts'
 import { baseName, getLayout, imageFormats, ownName, parseVolumeName, volumePath } from './storage-types.ts'
 

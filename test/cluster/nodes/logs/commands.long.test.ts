@@ -4,10 +4,16 @@ import { render as renderForDiscord } from '../../../../src/chat/discord/render.
 import { render as renderForSlack } from '../../../../src/chat/slack/render.ts'
 import type { Message } from '../../../../src/core/message.ts'
 import { createProxmox } from '../../../../src/proxmox/client.ts'
-import { fail } from '../../../../src/simulator/fault.ts'
+import { fail } from '../../../../src/simulator/base/fault.ts'
+import {
+  cutNetwork,
+  cutPower,
+  healNetwork,
+  powerOn,
+  shutDown,
+} from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { exhaustMemory, hangNetworkCard } from '../../../../src/simulator/faults/node-faults.ts'
 import { appendLog, type LogMessage } from '../../../../src/simulator/logs/journal.ts'
-import { cutNetwork, cutPower, healNetwork, powerOn, shutDown } from '../../../../src/simulator/power.ts'
 import type { SchemaVersion } from '../../../../src/simulator/schema/load.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
 import { Shell } from '../../../fixtures/pveum.ts'

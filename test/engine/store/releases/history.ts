@@ -1,7 +1,7 @@
 /** What was done to the simulated cluster while a release ran, so that a test can bring a new one to the same state. */
 import { crashGuest } from '../../../../src/simulator/faults/guest-faults.ts'
+import { nodeByName } from '../../../../src/simulator/model/model.ts'
 import { publishUpdates } from '../../../../src/simulator/model/packages.ts'
-import { nodeByName } from '../../../../src/simulator/model.ts'
 import type { RunningSim } from '../../../../src/simulator/sim.ts'
 import { Caller } from '../../../simulator/calls.ts'
 

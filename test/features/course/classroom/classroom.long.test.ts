@@ -1,7 +1,7 @@
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startBot } from '../../../../src/app/bot.ts'
+import { startBot } from '../../../../src/app/bot/bot.ts'
 import { createVm, startVm } from '../../../../src/features/course/starting-steps.ts'
 import { type RunningSim, startSim } from '../../../../src/simulator/sim.ts'
 import { until } from '../../../until.ts'

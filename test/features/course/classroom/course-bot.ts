@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { startBot } from '../../../../src/app/bot.ts'
+import { startBot } from '../../../../src/app/bot/bot.ts'
 import { localMembership } from '../../../../src/app/membership.ts'
 import { type Config, loadConfig, readEnvironment } from '../../../../src/config.ts'
 import type { ListedMessage } from '../../../../src/core/message.ts'

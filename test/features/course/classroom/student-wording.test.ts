@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { words } from '../../../../src/app/runtime.ts'
 import { languages } from '../../../../src/core/language.ts'
 import { commandButton, type Message } from '../../../../src/core/message.ts'
-import { readHint } from '../../../../src/core/refusal.ts'
 import { wordForStudent } from '../../../../src/features/course/classroom/student-wording.ts'
+import { readHint } from '../../../../src/syntax/refusal.ts'
 
 const forAdministrators =
   /quorum\.yaml|\bdoctor\b|endpoints:|quorum (?:worker|secret|setup)|pveum (?:acl|user)|ssh root/

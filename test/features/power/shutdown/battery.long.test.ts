@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { nodeByName } from '../../../../src/simulator/model.ts'
-import { cutPower, powerOn } from '../../../../src/simulator/power.ts'
+import { cutPower, powerOn } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
+import { nodeByName } from '../../../../src/simulator/model/model.ts'
 import { until } from '../../../until.ts'
 import { onBattery, onMains, openSite, textOf } from './site.ts'
 

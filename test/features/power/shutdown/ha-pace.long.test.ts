@@ -1,7 +1,7 @@
 /** Shutdowns that meet the limits of HA: four workers, 32 stops in a round, and a watchdog that needs quorum. */
 import { expect, test } from 'vitest'
-import { nodeByName } from '../../../../src/simulator/model.ts'
-import { cutNetwork, powerOn, shutDown as shutDownNode } from '../../../../src/simulator/power.ts'
+import { cutNetwork, powerOn, shutDown as shutDownNode } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
+import { nodeByName } from '../../../../src/simulator/model/model.ts'
 import { until } from '../../../until.ts'
 import { onBattery, onMains, openSimulator, openSite, textOf } from './site.ts'
 

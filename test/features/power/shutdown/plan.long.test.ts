@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { nodeByName } from '../../../../src/simulator/model.ts'
-import { cutPower } from '../../../../src/simulator/power.ts'
+import { cutPower } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
+import { nodeByName } from '../../../../src/simulator/model/model.ts'
 import { onBattery, openSite, textOf } from './site.ts'
 
 test('the plan says what is unknown, what becomes of HA, and what happens to Quorum', async () => {

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { Secret } from '../../../../src/core/secret.ts'
 import { openDevices } from '../../../../src/features/drills/devices.ts'
-import { cutPower, powerOn } from '../../../../src/simulator/power.ts'
+import { cutPower, powerOn } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
 import { simInstallation } from '../../../fixtures/sim-installation.ts'
 import { until } from '../../../until.ts'

@@ -1,7 +1,7 @@
 /** `cluster start` with the real job runner, on a simulated cluster that was shut down. */
 import { expect, test } from 'vitest'
+import { cutNetwork } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { haltVm } from '../../../../src/simulator/faults/guest-faults.ts'
-import { cutNetwork } from '../../../../src/simulator/power.ts'
 import { until } from '../../../until.ts'
 import { listFields, StoppedSite } from './stopped-site.ts'
 

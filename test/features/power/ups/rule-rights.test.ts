@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { localMembership } from '../../../../src/app/membership.ts'
-import type { OrderedJob } from '../../../../src/core/orders/order.ts'
-import { stillAllowed } from '../../../../src/core/orders/rights.ts'
+import type { OrderedJob } from '../../../../src/core/order.ts'
 import { Access, upsRule } from '../../../../src/core/roles.ts'
+import { stillAllowed } from '../../../../src/orders/rights.ts'
 
 const everybody = { role: 'admin', who: ['web:*', 'slack:*', 'discord:*'] } as const
 const access = new Access([everybody], [], localMembership(true), { clustersWithUpsRule: ['main'] })

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Message } from '../../../../src/core/message.ts'
-import { cutPower } from '../../../../src/simulator/power.ts'
+import { cutPower } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { realTakeover, TestInstallation, until } from '../../../fixtures/test-installation.ts'
 import type { Chat } from '../../../fixtures/web-chat.ts'

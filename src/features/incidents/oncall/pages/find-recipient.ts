@@ -1,10 +1,10 @@
 /** Reads whom a typed `page` means, and the reason that goes with it. */
 import { findColleague, nameOfColleague } from '../../../../cluster/access/find-colleague.ts'
 import { isGroup } from '../../../../config/people-kinds.ts'
-import { plain } from '../../../../core/cards/plain.ts'
+import { closestMatches } from '../../../../core/closest-matches.ts'
 import { Refused } from '../../../../core/errors.ts'
 import type { Target } from '../../../../core/message.ts'
-import { closestMatches } from '../../../../core/parsing/closest-matches.ts'
+import { plain } from '../../../../core/plain.ts'
 import { redact } from '../../../../core/redact.ts'
 import type { Identity } from '../../../../core/roles.ts'
 import type { Services } from '../../../../core/services.ts'

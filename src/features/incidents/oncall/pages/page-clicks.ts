@@ -1,5 +1,5 @@
 import { Refused } from '../../../../core/errors.ts'
-import type { CardClicks } from '../../../../core/events.ts'
+import type { CardClicks } from '../../../../orders/events.ts'
 import { parsePageId } from './pages.ts'
 
 /** Handles Acknowledge in the direct message of a page. It needs no role, and counts only for the person who was paged. */

@@ -1,0 +1,253 @@
+import { join } from 'node:path'
+import { HostMeasurer } from '../../cluster/nodes/host-looks.ts'
+import { answerMembership } from '../../cluster/nodes/membership/membership-facts.ts'
+import { openRootChecks } from '../../cluster/nodes/root-access.ts'
+import { openVolumeLists } from '../../cluster/storage/volume-lists.ts'
+import type { Config, Environment } from '../../config.ts'
+import { forPeople, type Message } from '../../core/message.ts'
+import type { Membership } from '../../core/roles.ts'
+import { Forms } from '../../dialog/cards/forms.ts'
+import { type Carrier, startDelivery } from '../../engine/messaging/delivery.ts'
+import { HeldMessages } from '../../engine/messaging/held-messages.ts'
+import { Inbox, startInbox } from '../../engine/messaging/inbox.ts'
+import type { StoredCard } from '../../engine/messaging/outbox.ts'
+import { RedisPreferences } from '../../engine/messaging/preferences.ts'
+import type { Lesson } from '../../features/course/lesson.ts'
+import { RightsBoard } from '../../features/doctor/rights-board.ts'
+import { probeCarrier } from '../../features/incidents/oncall/heartbeat.ts'
+import { ShutdownStore } from '../../features/power/shutdown-store.ts'
+import type { DispatchServices } from '../../orders/events.ts'
+import { spellMessage } from '../../syntax/spell-message.ts'
+import { keepAudit, readEnds } from '../audit.ts'
+import { withCompletionCache } from '../channels.ts'
+import type { ClassKeys } from '../classroom/admission.ts'
+import { routeForms, routeNoteForm } from '../classroom/dialogs.ts'
+import { loadConfiguredLessons } from '../classroom/load-lessons.ts'
+import type { Registry } from '../classroom/registry.ts'
+import { openRouter } from '../classroom/router.ts'
+import { keepNodesKnown, openViews } from '../clusters.ts'
+import { dispatchServices } from '../dispatch-services.ts'
+import { openDoctor } from '../doctor.ts'
+import { openDrillSchedules } from '../drills.ts'
+import { openIncidents } from '../incidents.ts'
+import { openInstallListener } from '../install.ts'
+import { watchForLostRecords } from '../lost-records.ts'
+import { createMembership } from '../membership.ts'
+import { connectRuntime, openJobService } from '../runtime.ts'
+import { StoreAlarm } from '../store-alarm/store-alarm.ts'
+import { openEventLog, watchMetrics } from '../watch.ts'
+import { openAlerts } from './alerts.ts'
+import { discordPermissions, openDiscord, openDiscordMembership } from './discord.ts'
+import { openHttpServer } from './http-server.ts'
+import { monitorLoops } from './loop-health.ts'
+import { watchForRedisRepairs } from './redis-repairs.ts'
+import { openSlack, openSlackClients, slackScopes } from './slack.ts'
+import { deliverToChats } from './store-alarm-chats.ts'
+import { openWeb } from './web.ts'
+
+export interface Running {
+  /** Address of the web chat, if it is on. */
+  web?: string
+  /** Address that serves health, webhooks and one-time links. */
+  http?: string
+  /** Address that serves readiness and metrics. */
+  monitoring?: string
+  /** The students, if the course is on. */
+  registry?: Registry | undefined
+  close(): Promise<void>
+}
+
+interface BotOptions {
+  config: Config
+  environment: Environment
+  key: Buffer
+  membership: Membership
+  /** If the port of the web chat is taken, the lab uses the next free one. */
+  lab?: boolean
+  /** For tests: how much faster than real time the waits for chat platforms pass. @default 1 */
+  tempo?: number
+  /** The simulated clock, in milliseconds. */
+  labTime?: () => number
+  /** For `quorum class`: people join the web chat with these. */
+  classKeys?: ClassKeys
+  /** `quorum class` has loaded them, to show their faults. Otherwise they follow from the configuration. */
+  lessons?: readonly Lesson[]
+}
+
+/**
+ * The bot process: receives messages from the chats, answers them, and delivers cards. It has no token that changes a
+ * cluster.
+ */
+export async function startBot(options: BotOptions): Promise<Running> {
+  const { config, environment, key, classKeys, tempo = 1, lab = false } = options
+  // What was started last is closed first.
+  const closers: (() => unknown)[] = []
+
+  const membership = createMembership(options.membership)
+  const runtime = await connectRuntime({ ...options, membership, name: 'bot' })
+  const { queueRedis, requestRedis, prefix, seal, access, catalogue, log } = runtime
+  closers.push(() => runtime.close())
+
+  const held = new HeldMessages()
+  const alarm = new StoreAlarm(runtime, { ...options, role: 'bot', listDeliveries: deliverToChats(runtime, held) })
+  // The chats connect only when Redis answers.
+  await alarm.startAndLoadStore()
+
+  // Stored messages are handled as soon as the inbox starts, and their authors may have roles by Slack or Discord
+  // groups.
+  const discordAccess = await openDiscordMembership(config, runtime)
+  if (discordAccess) membership.add(discordAccess.membership)
+  const slackClients = await openSlackClients(config, runtime)
+  if (slackClients) membership.add(slackClients.membership)
+
+  const readers = openViews(runtime)
+  const jobs = openJobService(runtime, readers)
+  const preferences = new RedisPreferences(queueRedis, prefix, access)
+
+  // Workers answer these questions, because the bot has neither root's password nor a token that sees backups.
+  const requests = { ...runtime, redis: requestRedis, now: Date.now }
+  const hostLooks = new HostMeasurer(requests)
+  const rootChecks = openRootChecks(requests)
+  const volumeLists = openVolumeLists(requests)
+
+  const rights = new RightsBoard(requestRedis, prefix, seal)
+  const schedules = openDrillSchedules(runtime)
+  const { incidents, posts } = openIncidents(runtime, lab)
+  const doctor = openDoctor({
+    config: runtime.config,
+    nodes: runtime.nodes,
+    environment,
+    catalogue,
+    redis: requestRedis,
+    board: rights,
+    shutdowns: new ShutdownStore(requestRedis, prefix, seal),
+    chat: {
+      slack: slackClients ? () => slackScopes(slackClients.interactive) : 'off',
+      discord: discordAccess ? () => discordPermissions(discordAccess.access) : 'off',
+    },
+  })
+  closers.push(
+    () => hostLooks.close(),
+    () => rootChecks.close(),
+    () => volumeLists.close(),
+    () => jobs.close(),
+    () => doctor.close(),
+    keepNodesKnown(readers),
+    keepAudit(runtime),
+    watchForLostRecords(runtime),
+  )
+
+  const ends = readEnds(runtime, environment.dataDir)
+  closers.push(() => ends.close())
+  // Otherwise a change that another host has made could be made again.
+  await ends.catchUp()
+
+  const services = dispatchServices({
+    runtime,
+    environment,
+    readers,
+    jobs,
+    incidents,
+    schedules,
+    preferences,
+    doctor,
+    rights,
+    hostLooks,
+    checkRootAccess: rootChecks.checkRootAccess,
+    volumes: volumeLists.volumes,
+    ends,
+    lab,
+  })
+  const { alerts, withTraces } = openAlerts(runtime, services)
+  services.alerts = alerts
+
+  const folder = lab ? join(environment.dataDir, 'lab') : environment.dataDir
+  closers.push(watchForRedisRepairs(runtime, folder))
+  const lessons = options.lessons ?? (await loadConfiguredLessons(runtime))
+  const router = await openRouter({ runtime, services, environment, key, folder, lessons }, membership)
+  const { registry } = router
+  closers.push(router.close)
+
+  const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
+  const dispatch = runtime.labLanguage?.observe(router, services) ?? router
+  const inboxWorker = startInbox({ ...queues, seal, audit: runtime.audit.log.append, dispatch, log })
+  const membershipWorker = answerMembership({ ...runtime, redis: queueRedis, membership, now: Date.now })
+  const inbox = new Inbox(requestRedis, prefix, seal)
+  closers.push(
+    () => inboxWorker.close(true),
+    () => membershipWorker.close(),
+    () => inbox.close(),
+  )
+
+  const deliver = (carrier: Carrier): void => {
+    const { cards, outbox } = runtime
+    const present = (card: StoredCard): Message => presentCard(card, carrier.platform, services)
+    const followed = withTraces(registry?.chats.follow(carrier) ?? carrier)
+    const worker = startDelivery({ ...queues, cards, outbox, carrier: followed, present, tempo, log })
+    closers.push(() => worker.close(true))
+  }
+
+  if (config.heartbeat) deliver(probeCarrier)
+  const web = await openWeb({
+    config,
+    environment,
+    runtime,
+    readers,
+    inbox,
+    incidents,
+    ends,
+    deliver,
+    held,
+    lab,
+    registry,
+    classKeys,
+    services,
+  })
+  if (web) closers.push(web.close)
+
+  const cached = withCompletionCache(readers)
+  const note = routeNoteForm(services, router)
+  const forms = routeForms(new Forms(services, (cluster) => cached.get(cluster)!), services, router)
+  const chat = { services, config, inbox, runtime, deliver, forms, note, lab, router }
+
+  const slack = slackClients && (await openSlack({ ...chat, clients: slackClients, tempo }))
+  if (slack) closers.push(() => slack.close())
+  const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, known: discordAccess }))
+  if (discord) closers.push(() => discord.close())
+
+  const logs = new Map(
+    readers.names.map((name) => [name, openEventLog({ ...runtime, queueRedis: requestRedis }, name)]),
+  )
+  const metrics = async () =>
+    (await Promise.all([jobs.queue.exportPrometheusMetrics(), watchMetrics(logs, Date.now)])).join('\n')
+
+  const loops = monitorLoops(runtime, posts, alarm)
+  closers.push(loops.stop)
+  const http = await openHttpServer({ runtime, loops, incidents, slack, discord, logs, metrics })
+  closers.push(http.close)
+
+  const installListener = await openInstallListener(runtime)
+  if (installListener) closers.push(installListener.close)
+
+  const running: Running = {
+    ...http.urls,
+    registry,
+    async close() {
+      alarm.stop()
+      for (const close of closers.reverse()) await Promise.resolve(close()).catch(() => {})
+    },
+  }
+  if (web) running.web = web.url
+  return running
+}
+
+/** Adapts the message of a card to a chat, and to the language of its readers. */
+function presentCard({ message, language, target }: StoredCard, platform: string, services: DispatchServices): Message {
+  // Programs read the web chat's API, so there the page does the abridging.
+  const shown = platform === 'web' ? message : forPeople(message)
+
+  // Discord writes commands in its own syntax, which is English.
+  if (platform === 'discord') return shown
+
+  return spellMessage(shown, language ?? services.channels.languageOf(target) ?? 'en', services.catalogue)
+}

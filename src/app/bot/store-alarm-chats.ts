@@ -1,0 +1,79 @@
+/** The bot's part of the alarm: channels and direct messages. Its clients need neither Redis nor a socket to the platform. */
+import type { ShownCard } from '../../chat/cards.ts'
+import type { Language } from '../../core/language.ts'
+import type { Target } from '../../core/message.ts'
+import { steadyNow } from '../../core/time.ts'
+import { deliveryErrors, Gone } from '../../engine/messaging/delivery.ts'
+import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
+import { platformOf } from '../../engine/messaging/outbox.ts'
+import { cardLookOf, describeChannels } from '../channels.ts'
+import { listClusterChannels } from '../cluster-channels.ts'
+import type { Runtime } from '../runtime.ts'
+import type { Announcement, Delivery, ListDeliveries } from '../store-alarm/announcer.ts'
+import { openSlackClients } from './slack.ts'
+
+/** Any bot but the first waits between one and two of these, and then finds the message of a faster bot in the channel. */
+const standbyDelayMs = 8000
+
+interface Poster {
+  post(card: ShownCard, mayBePosted: boolean, threadRoot: undefined): Promise<string>
+}
+
+export function deliverToChats(runtime: Runtime, held: HeldMessages): ListDeliveries {
+  const ownDelayMs = standbyDelayMs * (1 + Math.random())
+  const posters = new Map<string, Promise<Poster>>()
+
+  return (announcement) =>
+    [...listReaders(runtime, announcement)].map(([target, language]): Delivery => {
+      const key = `store-${runtime.seal.name([announcement.id, target])}`
+      const message = announcement.messageIn(language)
+      const platform = platformOf(target)
+
+      // Every bot serves a web chat of its own.
+      if (platform === 'web') {
+        return { to: target, send: async () => held.add(target.slice('web:'.length), key, message, runtime.now()) }
+      }
+
+      return {
+        to: target,
+        delayMs: announcement.turn === 'first' ? 0 : ownDelayMs,
+        async send(): Promise<string> {
+          const poster = posters.get(platform) ?? openPoster(platform, runtime)
+          posters.set(platform, poster)
+
+          const mayBePosted = true
+          return (await poster).post({ key, target, message, language }, mayBePosted, undefined)
+        },
+      }
+    })
+}
+
+function listReaders({ config }: Runtime, { cluster, contacts }: Announcement): Map<Target, Language> {
+  const { languageOf } = describeChannels(config)
+  const channels = config.channels.length === 0 ? ['web:general'] : listClusterChannels(config, cluster)
+
+  const readers = new Map<Target, Language>(channels.map((target) => [target, languageOf(target) ?? 'en']))
+  for (const { accounts, language } of contacts) {
+    for (const account of accounts) readers.set(account, language)
+  }
+  return readers
+}
+
+/** The SDKs take long to load, so each is imported only where its platform is configured. */
+async function openPoster(platform: string, runtime: Runtime): Promise<Poster> {
+  const { config, catalogue, labTime } = runtime
+  const shared = { errors: deliveryErrors, lookOf: cardLookOf(config, labTime !== undefined) }
+
+  const { token, apiUrl } = config.chat.discord ?? {}
+  if (platform === 'discord' && token) {
+    const { openCarrierWithoutGateway } = await import('../../chat/discord/discord.ts')
+    return openCarrierWithoutGateway({ ...shared, token, apiUrl, catalogue })
+  }
+
+  const clients = platform === 'slack' ? await openSlackClients(config, runtime) : undefined
+  if (!clients) throw new Gone(`${platform} has no token`)
+
+  const { SlackCarrier } = await import('../../chat/slack/carrier.ts')
+  const { Pace } = await import('../../chat/slack/pace.ts')
+  return new SlackCarrier({ ...shared, clients, pace: new Pace(steadyNow) })
+}

@@ -1,0 +1,37 @@
+import type { LookOf } from '../chat/cards.ts'
+import type { Config } from '../config.ts'
+import { steadyNow } from '../core/time.ts'
+import { withCache } from '../proxmox/cache.ts'
+import { listClusterChannels } from './cluster-channels.ts'
+import type { openViews } from './clusters.ts'
+import { words } from './runtime.ts'
+
+export type Readers = ReturnType<typeof openViews>
+
+/** Chats give a completion 3 s: lists may be this old, and a slow cluster is waited for no longer than this. */
+const completion = { maxAgeMs: 3000, staleAfterMs: 800, now: steadyNow }
+
+/** The configured clusters and languages of the channels. */
+export function describeChannels(config: Config) {
+  const findChannel = (target: string) => config.channels.find(({ post }) => post.includes(target))
+  return {
+    clusterOf: (target: string) => findChannel(target)?.cluster,
+    languageOf: (target: string) => findChannel(target)?.language,
+    posts: (cluster: string) => listClusterChannels(config, cluster),
+    taken: () => (config.channels.length === 0 ? undefined : config.channels.flatMap(({ post }) => post)),
+  }
+}
+
+/** The language of a card, or else of its channel. Cards of the lab and of students are marked as simulated. */
+export function cardLookOf(config: Config, lab: boolean): LookOf {
+  const { languageOf } = describeChannels(config)
+  return (card) => {
+    const language = card.language ?? languageOf(card.target) ?? 'en'
+    const isSimulated = lab || card.student
+    return isSimulated ? { language, simulated: words[language].say.simulated } : { language }
+  }
+}
+
+/** For completion and forms: each answer of a cluster is reused for 3 s. */
+export const withCompletionCache = (readers: Readers) =>
+  new Map(readers.names.map((name) => [name, withCache(readers.get(name), completion)]))

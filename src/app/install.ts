@@ -1,0 +1,194 @@
+/** Serves answer files, with which Proxmox's installer sets up a host without a keyboard. */
+import { X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { serveHttp } from '../chat/http/serve.ts'
+import { answerFile } from '../cluster/nodes/install/answer-file.ts'
+import type { Installs } from '../cluster/nodes/install/install.ts'
+import { installListener, type Machine, type Refusal } from '../cluster/nodes/install/install-listener.ts'
+import { InstallWindows, installToken, type State } from '../cluster/nodes/install/install-windows.ts'
+import { installEn, installEs } from '../cluster/nodes/install/texts.ts'
+import type { Config } from '../config.ts'
+import { Refused } from '../core/errors.ts'
+import { fill, type Values } from '../core/language.ts'
+import type { Message } from '../core/message.ts'
+import { shellLine } from '../core/shell.ts'
+import type { Seal } from '../engine/store/seal.ts'
+import type { Runtime } from './runtime.ts'
+
+type InstallableHost = Config['hosts'][number] & {
+  install: NonNullable<Config['hosts'][number]['install']>
+  mac: string
+}
+
+const texts = { en: installEn, es: installEs }
+
+const listInstallableHosts = ({ hosts }: Config): InstallableHost[] =>
+  hosts.filter((host): host is InstallableHost => host.install?.passwordHash !== undefined && host.mac !== undefined)
+
+/** Where installers find the listener: as it is written, or where it listens if that is one address. */
+export function installUrl({ http }: Config, port = http.install?.listen.port): string | undefined {
+  if (!http.install) return undefined
+  if (http.install.url !== undefined) return http.install.url
+
+  const { host } = http.install.listen
+  if (host === '0.0.0.0' || host === '::') return undefined
+  return `http${http.tls ? 's' : ''}://${host.includes(':') ? `[${host}]` : host}:${port}`
+}
+
+/** The installer pins our own certificate by this fingerprint. */
+export const readFingerprint = ({ http }: Config): string | undefined =>
+  http.tls && new X509Certificate(readFileSync(http.tls.cert)).fingerprint256
+
+/** Writes the command that prepares an installation medium, on a machine that has Proxmox's assistant. */
+export function mediumCommand(config: Config, url: string, host: string, seal: Seal): string {
+  const parts = [
+    'proxmox-auto-install-assistant prepare-iso proxmox-ve.iso --fetch-from http',
+    shellLine`--url ${url}/answer/${installToken(seal, host)}`,
+  ]
+
+  const fingerprint = readFingerprint(config)
+  if (fingerprint !== undefined) parts.push(`--cert-fingerprint ${fingerprint}`)
+  return parts.join(' ')
+}
+
+const openWindows = (runtime: Runtime) =>
+  new InstallWindows({ redis: runtime.requestRedis, prefix: runtime.prefix, seal: runtime.seal, now: Date.now })
+
+/** Unattended installation as commands see it; `url` is known where a listener is configured. */
+export function openInstalls(runtime: Runtime): Installs {
+  const { config } = runtime
+  const windows = openWindows(runtime)
+  return {
+    url: installUrl(config),
+    list: () =>
+      listInstallableHosts(config).map(({ name, mac, install }) => {
+        const { serial, disk, filesystem, passwordHash: _, ...settings } = install
+        return { name, mac, serial, disk, filesystem, settings }
+      }),
+    open: (name, window, once) => windows.open(name, window, once),
+    close: (name) => windows.close(name),
+  }
+}
+
+/** Opens the listener for answer files, if it is configured and some host is to be installed. */
+export async function openInstallListener(
+  runtime: Runtime,
+): Promise<{ url: string; close(): Promise<void> } | undefined> {
+  const { config, log } = runtime
+  const at = config.http.install
+  if (!at || listInstallableHosts(config).length === 0) return undefined
+
+  const service = new AnswerFileService(runtime)
+  const app = installListener({ ask: service.ask, installed: service.installed, log })
+  const server = await serveHttp(app, at.listen, config.http.tls)
+  service.url = installUrl(config, server.port)
+
+  const url = service.url ?? `port ${server.port}`
+  log.info({ url }, 'answer files for unattended installation')
+  return { url, close: server.close }
+}
+
+/**
+ * Decides who gets an answer file, and reports each request in the chat. A host gets its file once, and only during the window
+ * that `node prepare` has opened for it.
+ */
+class AnswerFileService {
+  url: string | undefined
+  readonly #runtime: Runtime
+  readonly #windows: InstallWindows
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime
+    this.#windows = openWindows(runtime)
+  }
+
+  readonly ask = async (token: string, machine: Machine, from: string) => {
+    const host = this.#findHost(token)
+    const state = host && (await this.#windows.state(host.name))
+    if (!host || !state || this.url === undefined) return { refused: 'no-window' as const }
+
+    const refuse = async (refused: Refusal) => {
+      await this.#postRefusal(host, state, refused, machine, from)
+      return { refused }
+    }
+    if (!isSameMachine(host, machine)) return refuse('wrong-machine')
+    if (state.served) return refuse('served-before')
+
+    const answer = this.#writeAnswerFile(host, state, token, machine)
+    if (answer instanceof Refused) {
+      await this.#postMisfit(host, state, answer)
+      return { refused: 'misfit' as const }
+    }
+
+    const { by } = state.window
+    // The file makes the installer erase a disk, so the audit trail is written first.
+    await this.#runtime.audit.log.append({ kind: 'effect', who: by, line: `answer file for ${host.name} to ${from}` })
+    if (!(await this.#windows.serve(host.name))) return refuse('served-before')
+
+    const { disk } = host.install
+    const values = { host: host.name, from, disk: 'serial' in disk ? disk.serial : disk.wwn }
+    const say = texts[state.window.language]
+    await this.#post(host, state, 'served', {
+      title: fill(say.served, values),
+      state: 'warning',
+      text: fill(say.servedText, values),
+    })
+    return { answer }
+  }
+
+  readonly installed = async (token: string, machine: Machine, address: string | undefined): Promise<boolean> => {
+    const host = this.#findHost(token)
+    const state = host && (await this.#windows.state(host.name))
+    if (!host || !state?.served || !isSameMachine(host, machine)) return false
+
+    const say = texts[state.window.language]
+    const values = { host: host.name, address: address ?? state.window.settings.cidr ?? host.endpoint }
+    await this.#post(host, state, 'done', {
+      title: fill(say.done, values),
+      state: 'ok',
+      text: fill(say.doneText, values),
+    })
+
+    await this.#windows.close(host.name)
+    return true
+  }
+
+  /** The file is written before the window is used up, so that an installer that would not take it changes nothing. */
+  #writeAnswerFile(host: InstallableHost, { window }: State, token: string, { release }: Machine): string | Refused {
+    const webhook = { url: `${this.url}/installed/${token}`, fingerprint: readFingerprint(this.#runtime.config) }
+    const { passwordHash, filesystem, disk } = host.install
+    try {
+      const machine = { passwordHash: passwordHash!, filesystem, disk, mac: host.mac }
+      return answerFile({ ...window.settings, ...machine }, webhook, release)
+    } catch (error) {
+      if (error instanceof Refused) return error
+      throw error
+    }
+  }
+
+  async #postMisfit(host: InstallableHost, state: State, { code, values }: Refused): Promise<void> {
+    const { misfit, why } = texts[state.window.language]
+    const text = fill(why[code as 'installer-too-old' | 'answer-misfit'], values)
+    await this.#post(host, state, 'misfit', { title: fill(misfit, { host: host.name }), state: 'warning', text })
+  }
+
+  #findHost = (token: string): InstallableHost | undefined =>
+    listInstallableHosts(this.#runtime.config).find(({ name }) => this.#windows.tokenOf(name) === token)
+
+  /** All refusals of a window share one card, so that nobody fills the channel by asking. */
+  async #postRefusal(host: InstallableHost, state: State, why: Refusal, machine: Machine, from: string): Promise<void> {
+    const say = texts[state.window.language]
+    const count = await this.#windows.refused(host.name)
+    const values: Values = { host: host.name, count, from, serial: machine.serial, macs: machine.macs.join(', ') }
+    const text = `${fill(say.why[why as Exclude<Refusal, 'misfit'>], values)}\n${fill(say.again, values)}`
+    await this.#post(host, state, 'refused', { title: fill(say.refused, values), state: 'warning', text }, count)
+  }
+
+  async #post({ name }: InstallableHost, { window }: State, what: string, message: Message, order = 0): Promise<void> {
+    const { target, language, until } = window
+    await this.#runtime.outbox.put({ key: `install-${name}-${until}-${what}`, target, language, message, order })
+  }
+}
+
+const isSameMachine = ({ install, mac }: InstallableHost, machine: Machine): boolean =>
+  machine.serial !== '' && machine.serial === install.serial && machine.macs.includes(mac)

@@ -1,0 +1,68 @@
+import { join } from 'node:path'
+import { type Config, type Environment, loadConfig, loadKey, parseRedisUrl, readEnvironment } from '../../config.ts'
+import { Secret } from '../../core/secret.ts'
+import { startBot } from '../bot/bot.ts'
+import type { ClockMessage, LabSettings, ReadyMessage } from '../lab-child.ts'
+import { LabLanguage } from '../lab-language.ts'
+import { LabTime } from '../lab-time.ts'
+import { labRoles, localMembership } from '../membership.ts'
+import { startWorker } from '../worker/worker.ts'
+
+/** The lab's own roles have one admin, whom nobody could approve. */
+const labSoloMs = 5000
+
+/** Runs the bot or the worker of the lab with the settings that `quorum lab` sends. Ends when `quorum lab` ends. */
+export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): Promise<void> }> {
+  const settings = await new Promise<LabSettings & ClockMessage>((resolve) =>
+    process.once('message', (message) => resolve(message as LabSettings & ClockMessage)),
+  )
+
+  const time = new LabTime(settings.clock)
+  process.on('message', (message) => time.follow((message as ClockMessage).clock))
+  process.once('disconnect', () => process.exit(0))
+
+  const environment: Environment = { ...readEnvironment(), labControl: settings.control }
+  if (settings.redisUrl !== undefined) environment.redis = parseRedisUrl(settings.redisUrl)
+  const options = {
+    config: labConfig(role, settings),
+    environment,
+    key: loadKey({ dataDir: environment.dataDir }),
+    membership: localMembership(true),
+    labTime: time.now,
+    labLanguage: new LabLanguage(join(environment.dataDir, 'lab', 'language')),
+    lab: true,
+  }
+
+  if (role === 'worker') {
+    const worker = await startWorker({ ...options, root: true })
+    process.send?.({} satisfies ReadyMessage)
+    return worker
+  }
+
+  const bot = await startBot(options)
+  process.send?.({ chatUrl: bot.web } satisfies ReadyMessage)
+  return bot
+}
+
+/** The configuration file if there is one, with the simulated cluster in place of the configured ones. */
+function labConfig(role: 'bot' | 'worker', { cluster, hosts, rootPassword, prefix, linkPort }: LabSettings): Config {
+  const file = loadConfig({ role: 'lab' })
+  const token = ({ id, secret }: { id: string; secret: string }) => ({ id, secret: new Secret(secret) })
+  const { endpoints, act, read, access, ca, ups } = cluster
+  const password = role === 'worker' ? new Secret(rootPassword) : undefined
+  const tokens = role === 'worker' ? { act: token(act), access: token(access) } : { read: token(read) }
+
+  const hasOwnRoles = file.roles.length > 0
+  // The web chat takes requests only for its own address and the public one, so a configured one stays.
+  const publicUrl = file.http.publicUrl ?? `http://127.0.0.1:${linkPort}`
+  return {
+    ...file,
+    clusters: [{ name: 'lab', endpoints, tokens, tls: { ca }, root: { password }, pollMs: 2000, ups }],
+    hosts: hosts.map((host) => ({ ...host, password, tls: { ca } })),
+    channels: file.channels.map((channel) => ({ ...channel, cluster: 'lab' })),
+    roles: hasOwnRoles ? file.roles : labRoles,
+    approvals: hasOwnRoles ? file.approvals : { ...file.approvals, soloMs: file.approvals.soloMs ?? labSoloMs },
+    redis: { prefix },
+    http: { ...file.http, listen: { host: '127.0.0.1', port: linkPort }, publicUrl },
+  }
+}

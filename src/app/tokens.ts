@@ -1,0 +1,43 @@
+/** Connects the test of Quorum's own API tokens to a worker process. */
+
+import { pause } from '../core/pause.ts'
+import { checkTokens } from '../features/doctor/token-watch.ts'
+import type { DispatchServices } from '../orders/events.ts'
+import type { Proxmox } from '../proxmox/port.ts'
+import { openIncidents } from './incidents.ts'
+import type { Runtime } from './runtime.ts'
+
+export const testTokensEveryMs = 30_000
+const confirmAfterMs = 10_000
+/** A worker keeps its turn while it runs, so two workers with different secrets do not contradict each other in the chat. */
+const turnMs = testTokensEveryMs + 5000
+
+export type TokenTest = (cluster: string, signal: AbortSignal) => ReturnType<typeof checkTokens>
+
+/** One worker tests the tokens of a cluster, however many there are. */
+export function openTokenTest(
+  runtime: Runtime,
+  services: DispatchServices,
+  { writers, lab }: { writers: { get(name: string): Proxmox }; lab: boolean },
+): TokenTest {
+  const { queueRedis: redis, prefix, process: holder } = runtime
+  const { posts } = openIncidents(runtime, lab)
+
+  return async (cluster, signal) => {
+    const key = `${prefix}:token-turn:${cluster}`
+    await redis.set(key, holder, 'PX', turnMs, 'NX')
+    if ((await redis.get(key)) !== holder) return 'unchanged'
+    await redis.pexpire(key, turnMs)
+
+    return checkTokens({
+      cluster,
+      services,
+      clients: { read: services.clusters.get(cluster), act: writers.get(cluster) },
+      channels: posts(cluster).map(({ target, reader: { language } }) => ({ target, language })),
+      async wait() {
+        await pause(confirmAfterMs, signal)
+        signal.throwIfAborted()
+      },
+    })
+  }
+}

@@ -1,0 +1,36 @@
+/** Tells the channels of a time in which a cluster was not watched, and keeps it for `recap`. */
+import { CardStage } from '../core/cards/outbox.ts'
+import { RedisHealthStore } from '../features/health/health-store.ts'
+import { isUnfinished } from '../features/power/planned-outage.ts'
+import type { UnwatchedPeriod } from '../features/watch/unwatched.ts'
+import { unwatchedCard } from '../features/watch/unwatched-card.ts'
+import { openIncidents } from './incidents.ts'
+import { openPower } from './power.ts'
+import type { Runtime } from './runtime.ts'
+
+/** In a power cut, Quorum's own machine goes off within this time after the cluster. */
+const offAfterShutdownMs = 3600_000
+
+/** Each channel gets one message for a period, which is edited as more nodes can be read. */
+export async function reportUnwatched(runtime: Runtime, cluster: string, period: UnwatchedPeriod): Promise<void> {
+  const { queueRedis: redis, prefix, seal, outbox, now } = runtime
+
+  await new RedisHealthStore({ redis, prefix, seal, now }).saveUnwatched(cluster, period)
+  if (period.restarts === 'pending') return
+
+  const shutdown = await openPower(runtime).readShutdown(cluster)
+  const beganAtMs = shutdown?.beganAtMs
+  const isRecent = beganAtMs !== undefined && period.fromMs - beganAtMs < offAfterShutdownMs
+  const shutdownAtMs = isRecent || isUnfinished(shutdown) ? beganAtMs : undefined
+
+  for (const { target, reader } of openIncidents(runtime, false).posts(cluster)) {
+    await outbox.put({
+      key: `unwatched-${seal.name([cluster, target, period.fromMs])}`,
+      target,
+      cluster,
+      language: reader.language,
+      message: unwatchedCard(period, { cluster, shutdownAtMs }, reader),
+      order: CardStage.final,
+    })
+  }
+}

@@ -1,0 +1,102 @@
+/** Reads the storages, replicas, device mappings and bridges that decide on which nodes a guest can start. */
+import { isUp } from '../../core/evidence/node-liveness.ts'
+import { bestEffort, observe } from '../../core/observed.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { GuestConfig, Proxmox, ResourceMapping, StorageConfig } from '../../proxmox/port.ts'
+import type { MappedDevice } from './config/devices.ts'
+import { parseConfig } from './config/parse.ts'
+
+/** The copy of a guest's ZFS disks that a replication job keeps on a node. */
+export interface Replica {
+  vmid: number
+  node: string
+  /** Its job fails or is disabled, so the copy can be of any age. */
+  isStale: boolean
+}
+
+/** What decides where guests can start, apart from their own configurations. */
+export interface StartFacts {
+  storages: StorageConfig[]
+  replicas: readonly Replica[] | 'unknown'
+  /** The resource mappings that could be read. Proxmox leaves out a mapping that the token may not see, without an error. */
+  mappings: readonly (ResourceMapping & { type: MappedDevice['mappingType'] })[]
+  /** The bridges and SDN networks of each node that is up. */
+  bridges: ReadonlyMap<string, readonly string[] | 'unknown'>
+}
+
+/** The timeout is short, because a node that is asked may be the one that has just failed. */
+const nodeTimeoutMs = 2000
+
+/** Replication, mappings and bridges are read only if one of the configurations can depend on them. */
+export async function readStartFacts(
+  proxmox: Proxmox,
+  configs: readonly GuestConfig[],
+  signal: AbortSignal,
+): Promise<StartFacts> {
+  const [storages, mappings, bridges] = await Promise.all([
+    proxmox.storageConfig({ signal }),
+    readMappings(proxmox, configs, signal),
+    readBridges(proxmox, configs, signal),
+  ])
+
+  const usedStorages = new Set(configs.flatMap((config) => parseConfig(config).disks.map(({ storage }) => storage)))
+  const usesZfs = storages.some((section) => supportsReplication(section) && usedStorages.has(section.storage))
+  return { storages, mappings, bridges, replicas: usesZfs ? await readReplicas(proxmox, signal) : [] }
+}
+
+export const supportsReplication = ({ type }: StorageConfig): boolean => type === 'zfspool'
+
+async function readMappings(
+  proxmox: Proxmox,
+  configs: readonly GuestConfig[],
+  signal: AbortSignal,
+): Promise<StartFacts['mappings']> {
+  const devices = configs.flatMap((config) => parseConfig(config).devices).filter((device) => device.kind === 'mapped')
+  const mappingRequests = [...new Set(devices.map(({ mappingType }) => mappingType))].map(async (type) => {
+    const mappings = await bestEffort(
+      proxmox.resourceMappings(type, { signal }),
+      'a missing mapping counts as unknown',
+      [],
+    )
+    return mappings.map((mapping) => ({ ...mapping, type }))
+  })
+  return (await Promise.all(mappingRequests)).flat()
+}
+
+async function readBridges(
+  proxmox: Proxmox,
+  configs: readonly GuestConfig[],
+  signal: AbortSignal,
+): Promise<StartFacts['bridges']> {
+  const bridges = new Map<string, string[] | 'unknown'>()
+  if (configs.every((config) => parseConfig(config).nics.length === 0)) return bridges
+
+  const { members } = await proxmox.clusterStatus({ signal })
+  await requestEach(members.filter(isUp), async ({ name }) => {
+    const names = await observe(proxmox.bridges(name, { signal, timeoutMs: nodeTimeoutMs }))
+    bridges.set(name, names.isKnown ? names.value : 'unknown')
+  })
+  return bridges
+}
+
+async function readReplicas(proxmox: Proxmox, signal: AbortSignal): Promise<StartFacts['replicas']> {
+  const plans = await observe(proxmox.replicationPlans({ signal }))
+  if (!plans.isKnown) return 'unknown'
+
+  const sourceNodes = [...new Set(plans.value.flatMap(({ source }) => source ?? []))]
+  const stateRequests = sourceNodes.map((node) =>
+    bestEffort(
+      proxmox.replication(node, { signal, timeoutMs: nodeTimeoutMs }),
+      'the source may be the failed node, and a replica is never called current',
+      [],
+    ),
+  )
+  const statesById = new Map((await Promise.all(stateRequests)).flat().map((state) => [state.id, state]))
+
+  return plans.value.flatMap(({ id, guest, target, isDisabled, isBeingRemoved }) => {
+    const state = statesById.get(id)
+    const hasNeverSynced = state?.lastSyncSeconds === 0
+    if (isBeingRemoved || hasNeverSynced) return []
+    return [{ vmid: guest, node: target, isStale: isDisabled || (state?.failCount ?? 0) > 0 }]
+  })
+}

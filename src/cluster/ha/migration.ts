@@ -1,0 +1,165 @@
+import { isUp } from '../../core/evidence/node-liveness.ts'
+import { requestEach } from '../../core/parallel.ts'
+import { shellOptions } from '../../core/shell.ts'
+import type { TaskEnd } from '../../core/worker.ts'
+import type { Guest, GuestConfig, GuestRef, Params, Proxmox } from '../../proxmox/port.ts'
+import type { Disk } from '../guests/config/drives.ts'
+import { parseConfig } from '../guests/config/parse.ts'
+import { findStorage } from '../guests/create/choose-storage.ts'
+import { guestCliName } from '../guests/guest.ts'
+import { runTask, type WithSteps } from '../guests/guest-job.ts'
+import { vmidOfSid } from '../guests/ha-state.ts'
+import { readSite, type SiteFacts } from '../guests/prediction.ts'
+import { findBlocker, isLocalDisk, isLocalStorage, type StartBlocker } from '../guests/start-blockers.ts'
+import { type ClusterModel, type ModelGuest, modelCluster } from './cluster-model.ts'
+
+/** What is needed to plan the migration of some guests. */
+export interface MigrationFacts {
+  site: SiteFacts
+  model: ClusterModel
+  /** The CPU features of each node. Read only if a VM has the CPU type `host`. */
+  cpuFlags: ReadonlyMap<string, readonly string[]>
+  /** The VMIDs of the guests that have both local disks and snapshots. */
+  withSnapshots: ReadonlySet<number>
+}
+
+const hasHostCpu = (config: GuestConfig) => ['host', 'max'].includes(parseConfig(config).cpuType)
+
+/** Proxmox's own check of a migration is not used: it needs the privilege to migrate, and plans are made with the read token. */
+export async function readMigrationFacts(
+  proxmox: Proxmox,
+  isWanted: (guest: Guest) => boolean,
+  signal: AbortSignal,
+): Promise<MigrationFacts> {
+  const site = await readSite(proxmox, isWanted, signal)
+
+  const cpuFlags = new Map<string, string[]>()
+  if ([...site.configs.values()].some(hasHostCpu)) {
+    const online = site.ha.nodes.filter(isUp)
+    await requestEach(online, async ({ name }) =>
+      cpuFlags.set(name, (await proxmox.hostStatus(name, { signal })).flags),
+    )
+  }
+
+  const withSnapshots = new Set<number>()
+  const withLocalDisks = site.ha.guests.filter(({ vmid }) => localDisksOf(site, vmid).length > 0)
+  await requestEach(withLocalDisks, async (guest) => {
+    if ((await proxmox.snapshots(guest, { signal })).length > 0) withSnapshots.add(guest.vmid)
+  })
+
+  return { site, model: modelCluster(site), cpuFlags, withSnapshots }
+}
+
+/** The attached disks that a migration copies. Of a replicated one it copies only the changes, but needs `localDisks` too. */
+export const localDisksOf = (site: SiteFacts, vmid: number): Disk[] =>
+  parseConfig(site.configs.get(vmid) ?? {}).disks.filter((disk) => isLocalDisk(disk, site))
+
+/** Something that prevents a migration. `key` is the drive or device. */
+export interface Obstacle {
+  why: (typeof reasons)[keyof typeof reasons] | 'snapshots' | 'cpu' | 'mapped-live'
+  key: string
+  storage: string
+}
+
+const reasons = {
+  'ha-template': 'template',
+  'ha-local-disk': 'local-disk',
+  'ha-cdrom': 'cdrom',
+  'ha-storage': 'storage',
+  'ha-snippet': 'host-file',
+  'ha-host-file': 'host-file',
+  'ha-passthrough': 'passthrough',
+  'ha-no-replica': 'local-disk',
+  'ha-bridge': 'bridge',
+  'ha-mapping': 'mapping',
+  'ha-start-unknown': 'unknown',
+} as const
+
+/**
+ * Everything that prevents the migration of a guest to one node.
+ * @param copy whether disks on local storages may be copied, and to which storage. Default: the one of the same name
+ */
+export function findObstacles(
+  { site, cpuFlags, withSnapshots }: MigrationFacts,
+  guest: ModelGuest,
+  target: string,
+  copy: { isAllowed: boolean; storage?: string | undefined },
+): Obstacle[] {
+  const vmid = vmidOfSid(guest.sid)
+  const config = site.configs.get(vmid) ?? {}
+  const { unusedDisks, cloudInit } = parseConfig(config)
+  const isLive = guest.running && guest.sid.startsWith('vm:')
+
+  const obstacles: Obstacle[] = []
+  for (const blocker of guest.startBlockers.filter((candidate) => findBlocker([candidate], target))) {
+    const why = findMigrationReason(blocker)
+    if (why !== undefined) obstacles.push({ why, key: blocker.values.key, storage: blocker.values.storage })
+  }
+  for (const { key, storage } of unusedDisks) {
+    if (isLocalStorage(storage, site) && !hasTargetStorage(storage)) obstacles.push({ why: 'storage', key, storage })
+  }
+  if (!isLive) return obstacles
+
+  for (const key of guest.offlineOnlyDevices ?? []) {
+    if (!obstacles.some((obstacle) => obstacle.key === key)) obstacles.push({ why: 'mapped-live', key, storage: '' })
+  }
+
+  const lacksFeatures = cpuFlags.get(guest.node)?.some((flag) => cpuFlags.get(target)?.includes(flag) === false)
+  if (hasHostCpu(config) && lacksFeatures) obstacles.push({ why: 'cpu', key: 'cpu', storage: '' })
+  return obstacles
+
+  function hasTargetStorage(storage: string): boolean {
+    return findStorage(site.ha.storages, target, copy.storage ?? storage) !== undefined
+  }
+
+  /** Unlike a recovery by HA, a migration can move a template and copy what is local. */
+  function findMigrationReason({ code, values: { key, storage } }: StartBlocker): Obstacle['why'] | undefined {
+    if (code === 'ha-template') return undefined
+    // Proxmox migrates without looking at snippets, and many admins keep a copy on each node.
+    if (code === 'ha-snippet') return undefined
+    if (code === 'ha-bridge' && !guest.running) return undefined
+    if (key === cloudInit?.key && isLocalStorage(storage, site) && hasTargetStorage(storage)) return undefined
+
+    const isCopied = localDisksOf(site, vmid).some((disk) => disk.key === key)
+    if (!isCopied) return reasons[code]
+    if (!hasTargetStorage(storage)) return 'storage'
+
+    // Thin LVM cannot export snapshots. While the VM runs, they get to the target only by replication.
+    const isThinLvm = findStorage(site.ha.storages, guest.node, storage)?.type === 'lvmthin'
+    if (withSnapshots.has(vmid) && (isThinLvm || isLive)) return 'snapshots'
+    return copy.isAllowed ? undefined : 'local-disk'
+  }
+}
+
+/** How a guest that HA does not manage is migrated. */
+export interface Migration {
+  target: string
+  running: boolean
+  /** Disks on local storages are copied, to `storage` if it is given. */
+  localDisks: boolean
+  storage?: string | undefined
+}
+
+const migrationOptions = (kind: GuestRef['kind'], { running, localDisks, storage }: Migration): Params =>
+  kind === 'qemu'
+    ? { online: running || undefined, 'with-local-disks': localDisks || undefined, targetstorage: storage }
+    : { restart: running || undefined, 'target-storage': storage }
+
+/** The same by hand. */
+export const migrationLine = (guest: Omit<GuestRef, 'node'>, migration: Migration): string =>
+  `${guestCliName(guest)} migrate ${guest.vmid} ${migration.target} ${shellOptions(migrationOptions(guest.kind, migration))}`.trim()
+
+/** Migrates a guest in the step `move`. @throws Refused if Proxmox does not, or if the task fails */
+export const migrateGuest = (
+  context: WithSteps<'move'>,
+  guest: GuestRef,
+  migration: Migration,
+  round = 1,
+): Promise<TaskEnd> =>
+  runTask(context, 'move', {
+    guest,
+    round,
+    type: guest.kind === 'qemu' ? 'qmigrate' : 'vzmigrate',
+    send: () =>
+      context.proxmox.migrateGuest(guest, { target: migration.target, ...migrationOptions(guest.kind, migration) }),
+  })

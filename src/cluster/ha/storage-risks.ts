@@ -1,0 +1,175 @@
+import { isUp } from '../../core/evidence/node-liveness.ts'
+import { fill, type Values } from '../../core/language.ts'
+import type { Words } from '../../core/ports.ts'
+import type { Guest, GuestConfig, Node, Proxmox, StorageConfig, StorageOnNode } from '../../proxmox/port.ts'
+import { storagesInUse } from '../guests/config/parse.ts'
+import { type HaSite, sidOf } from '../guests/ha-state.ts'
+import { findStartBlockers, isLocalStorage } from '../guests/start-blockers.ts'
+import { readStartFacts, type StartFacts } from '../guests/start-facts.ts'
+import { readConfigs, withoutOfflineNodes } from '../guests/storage-users.ts'
+import { allowedNodesIn } from './affinity.ts'
+
+/** A problem that HA or a disk failure would cause. */
+export interface StorageRisk {
+  code: keyof Words['storage']['risks']
+  storage: string
+  values: Values
+}
+
+export const describeRisk = ({ code, values }: StorageRisk, { storage: { risks } }: Words): string =>
+  fill(risks[code], values)
+
+type Nodes = readonly Pick<Node, 'name' | 'status'>[]
+
+/** The risks of one storage. */
+export const readStorageRisks = async (proxmox: Proxmox, site: HaSite, section: StorageConfig, signal: AbortSignal) =>
+  (await storageRisks(proxmox, site, [section], signal)).filter(({ storage }) => storage === section.storage)
+
+/** The risks of these storages, for the HA guests of the cluster and for the data itself. */
+export async function storageRisks(
+  proxmox: Proxmox,
+  site: HaSite,
+  sections: readonly StorageConfig[],
+  signal: AbortSignal,
+): Promise<StorageRisk[]> {
+  const risks = [readHaRisks(proxmox, site, sections, signal), redundancyRisks(proxmox, sections, site.nodes, signal)]
+  return (await Promise.all(risks)).flat()
+}
+
+/** A disk of an HA guest that is not available on some nodes where HA may start the guest. */
+interface MissingDisk extends Pick<StorageRisk, 'code' | 'storage'> {
+  /** Those nodes, as text. */
+  nodes: string
+  guest: string
+  /** The node on which the guest is now. */
+  node: string
+}
+
+async function readHaRisks(proxmox: Proxmox, site: HaSite, sections: readonly StorageConfig[], signal: AbortSignal) {
+  const managed = site.guests.filter((guest) => site.managed.some(({ sid }) => sid === sidOf(guest)))
+  if (managed.length === 0) return []
+
+  const guests = await readConfigs(proxmox, withoutOfflineNodes(managed, site.nodes), signal)
+  const configs = guests.map(({ config }) => config)
+  // The sections may have a change that is only planned.
+  const facts = { ...(await readStartFacts(proxmox, configs, signal)), storages: [...sections] }
+
+  const listAllowedNodes = allowedNodesIn(site)
+  const missingDisks = guests.flatMap(({ guest, config }) => {
+    const targets = listAllowedNodes(sidOf(guest)).filter((node) => node !== guest.node)
+    return findMissingDisks(guest, config, { targets, facts, site })
+  })
+  return mergeGuests(missingDisks)
+}
+
+/** The disks of a guest that are missing on some of the `targets`: by the configuration, or because a storage is down. */
+function findMissingDisks(
+  guest: Guest,
+  config: GuestConfig,
+  { targets, facts, site }: { targets: string[]; facts: StartFacts; site: HaSite },
+): MissingDisk[] {
+  const owner = { guest: `${guest.name} (${guest.vmid})`, node: guest.node }
+  const drives = storagesInUse(config)
+  const blockers = findStartBlockers(guest, config, facts, targets).filter(({ values }) =>
+    drives.some(({ key }) => key === values.key),
+  )
+
+  const missingDisks = blockers.map(({ code, values: { storage, nodes } }): MissingDisk => {
+    const lacksReplica = code === 'ha-no-replica' || code === 'ha-start-unknown'
+    if (lacksReplica) return { code: 'unreplicated', storage, nodes, ...owner }
+
+    const isLocal = code !== 'ha-storage' && isLocalStorage(storage, facts)
+    if (isLocal) return { code: 'local', storage, nodes: '', ...owner }
+    return { code: 'limited', storage, nodes, ...owner }
+  })
+
+  const otherStorages = new Set(drives.map(({ storage }) => storage))
+  for (const { values } of blockers) otherStorages.delete(values.storage)
+  for (const storage of otherStorages) {
+    const nodes = unreachedOn(storage, targets, site)
+    if (nodes.length > 0) missingDisks.push({ code: 'unreached', storage, nodes: nodes.join(', '), ...owner })
+  }
+  return missingDisks
+}
+
+/** Those of the nodes that are online and cannot use the storage now. */
+export function unreachedOn(
+  storage: string,
+  nodes: readonly string[],
+  site: { nodes: Nodes; storages: readonly StorageOnNode[] },
+): string[] {
+  const online = site.nodes.filter((member) => isUp(member) && nodes.includes(member.name))
+  return site.storages
+    .filter((entry) => entry.storage === storage && entry.status !== 'available')
+    .map(({ node }) => node)
+    .filter((node) => online.some(({ name }) => name === node))
+}
+
+/** One risk for all guests with the same problem on the same storage. */
+function mergeGuests(missing: readonly MissingDisk[]): StorageRisk[] {
+  const groups = new Map<string, MissingDisk[]>()
+  for (const disk of missing) {
+    const key = `${disk.code} ${disk.storage} ${disk.nodes}`
+    groups.set(key, [...(groups.get(key) ?? []), disk])
+  }
+
+  const joinDistinct = (names: string[]) => [...new Set(names)].sort().join(', ')
+  return [...groups.values()].map((disks) => {
+    const { code, storage, nodes } = disks[0]!
+    const guests = joinDistinct(disks.map(({ guest }) => guest))
+    const currentNodes = joinDistinct(disks.map(({ node }) => node))
+    return { code, storage, values: { storage, nodes, guests, node: currentNodes } }
+  })
+}
+
+/** Disks without redundancy. Proxmox reports this for ZFS pools and for volume groups with several disks. */
+export async function redundancyRisks(
+  proxmox: Proxmox,
+  sections: readonly StorageConfig[],
+  nodes: Nodes,
+  signal: AbortSignal,
+): Promise<StorageRisk[]> {
+  const risks = sections
+    .filter(({ disabled, shared }) => !disabled && !shared)
+    .flatMap((section) =>
+      nodes
+        .filter((member) => isUp(member) && (section.nodes?.includes(member.name) ?? true))
+        .map(({ name }) => readDiskRisks(proxmox, section, name, signal)),
+    )
+  return (await Promise.all(risks)).flat()
+}
+
+async function readDiskRisks(
+  proxmox: Proxmox,
+  { storage, type, options }: StorageConfig,
+  node: string,
+  signal: AbortSignal,
+): Promise<StorageRisk[]> {
+  const createRisk = (code: StorageRisk['code'], values: Values): StorageRisk => ({
+    code,
+    storage,
+    values: { storage, node, ...values },
+  })
+
+  const risks: StorageRisk[] = []
+  try {
+    if (type === 'zfspool' && options.pool !== undefined) {
+      const [pool = ''] = options.pool.split('/')
+      const { state, vdevs } = await proxmox.zfsPool(node, pool, { signal })
+      const hasBareDisk = vdevs.some(({ isDisk }) => isDisk)
+      if (hasBareDisk) risks.push(createRisk(vdevs.length === 1 ? 'single' : 'striped', { pool, count: vdevs.length }))
+      if (state !== 'ONLINE') risks.push(createRisk('degraded', { pool, state }))
+    }
+
+    if (type === 'lvm' || type === 'lvmthin') {
+      const vg = options.vgname ?? ''
+      const groups = await proxmox.volumeGroups(node, { signal })
+      const devices = groups.find(({ name }) => name === vg)?.disks.map(({ device }) => device) ?? []
+      if (devices.length > 1)
+        risks.push(createRisk('spanned', { vg, count: devices.length, disks: devices.join(', ') }))
+    }
+    return risks
+  } catch {
+    return [createRisk('unlooked', { nodes: node })]
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * Whether a node that a job has rebooted or shut down is still away. Proxmox starts no task for these commands, and a node that
+ * is going down answers for minutes, so the job stores that it has sent one.
+ */
+import { Cancelled, LostJob } from '../../core/errors.ts'
+import { isAlive } from '../../core/evidence/node-liveness.ts'
+import { fill, type Language } from '../../core/language.ts'
+import { observe } from '../../core/observed.ts'
+import type { ProxmoxPort } from '../../core/ports.ts'
+import type { Results, RunContext } from '../../core/worker.ts'
+import { readNodeState } from './node-state.ts'
+
+export interface PowerCommand {
+  node: string
+  action: 'shutdown' | 'reboot'
+  /** Only a boot after this time, in seconds on the clock of that node, follows the command. */
+  since: { node: string; at: number }
+}
+
+/** `going-down`: it has the command, and has neither left the cluster nor booted since. */
+export type Presence = 'present' | 'going-down' | 'without-api' | 'offline' | 'unknown'
+
+type Context = Pick<RunContext<unknown, { steps: { act: string }; done: string }>, 'job' | 'step'>
+
+/**
+ * Sends the command. Each attempt of the job has two rounds of the step `act`: an even one stores the command before it is sent,
+ * and the odd one after it says that it has not reached the node.
+ */
+export async function sendPowerCommand(
+  { job, step }: Context,
+  command: PowerCommand,
+  send: () => Promise<unknown>,
+): Promise<void> {
+  await step('act', async () => command, 2 * job.attempt)
+  try {
+    await send()
+  } catch (error) {
+    if (!mayHaveArrived(error)) await step('act', async () => 'not-sent', 2 * job.attempt + 1)
+    throw error
+  }
+}
+
+export function mayHaveArrived(error: unknown): boolean {
+  if (error instanceof LostJob || error instanceof Cancelled) return true
+  return error instanceof Error && 'mayHaveTakenEffect' in error && error.mayHaveTakenEffect === true
+}
+
+/** The command of a job, or of one of its parts, whose node has not been seen back. */
+export function findOpenCommand(results: Results): PowerCommand | undefined {
+  for (const [name, stored] of Object.entries(results)) {
+    // A result is named `STEP#ROUND`, after a prefix such as `2/` if it belongs to a part of the job.
+    const [, part, round] = /^((?:\d+\/)*)act#(\d*[02468])$/.exec(name) ?? []
+    if (part === undefined) continue
+
+    const wasNotSent = `${part}act#${Number(round) + 1}` in results
+    const isNodeBack = `${part}back` in results
+    if (wasNotSent || isNodeBack) continue
+
+    const { result } = stored as { result?: Partial<PowerCommand> }
+    if (result?.since !== undefined) return result as PowerCommand
+  }
+  return undefined
+}
+
+/**
+ * The `sharesLocksWith` of a worker that reboots nodes. While a node is down, people must be able to power it on, and to take its
+ * frozen guests out of HA.
+ */
+export function listWorkersForAbsentNode(results: Results): string[] {
+  const isWaiting = Object.keys(results).some(
+    (name) => /^(?:\d+\/)*down$/.test(name) && !(name.replace(/down$/, 'back') in results),
+  )
+  return isWaiting ? ['ha-config', 'node-wake'] : []
+}
+
+/** Compares on the clock of the node that dated the command. If that node does not answer, the booted node's clock is used. */
+export async function hasBootedSince(
+  proxmox: ProxmoxPort,
+  { node, since }: Pick<PowerCommand, 'node' | 'since'>,
+  uptimeSeconds: number,
+): Promise<boolean> {
+  const nowSeconds = await proxmox.nodeTime(since.node).catch((error: unknown) => {
+    if (since.node === node) throw error
+    return proxmox.nodeTime(node)
+  })
+  return uptimeSeconds < nowSeconds - since.at
+}
+
+/** Never throws: it is asked when a job has failed, often because the cluster does not answer. */
+export async function readPresence(proxmox: ProxmoxPort, node: string, results: Results): Promise<Presence> {
+  const state = await observe(readNodeState(proxmox, node))
+  if (!state.isKnown) return 'unknown'
+
+  const { liveness, uptime } = state.value
+  if (uptime === undefined) return isAlive(liveness) ? 'without-api' : 'offline'
+
+  const command = findOpenCommand(results)
+  if (command?.node !== node) return 'present'
+
+  // The clock is the first thing that a node on its way down fails to read.
+  const hasBooted = await observe(hasBootedSince(proxmox, command, uptime))
+  return hasBooted.isKnown && hasBooted.value ? 'present' : 'going-down'
+}
+
+const presenceTexts = {
+  en: {
+    present: 'Node {node} is online.',
+    'going-down': 'Node {node} still answers.',
+    'without-api': 'Node {node} is in the cluster, but its API does not answer.',
+    offline: 'Node {node} is offline.',
+    unknown: 'The state of node {node} cannot be read.',
+    reboot: 'It is rebooting: the command cannot be taken back.',
+    shutdown: 'It is shutting down: the command cannot be taken back.',
+    notBack: 'It has not come back from its reboot yet. If it stays away: `node recover {node}`',
+  },
+  es: {
+    present: 'El nodo {node} está en línea.',
+    'going-down': 'El nodo {node} todavía responde.',
+    'without-api': 'El nodo {node} está en el clúster, pero su API no responde.',
+    offline: 'El nodo {node} está fuera de línea.',
+    unknown: 'No se puede leer el estado del nodo {node}.',
+    reboot: 'Se está reiniciando: la orden no se puede retirar.',
+    shutdown: 'Se está apagando: la orden no se puede retirar.',
+    notBack: 'Aún no ha vuelto de su reinicio. Si no vuelve: `node recover {node}`',
+  },
+}
+
+/** Describes the state in which an unfinished job has left the node. */
+export async function describePresence(
+  proxmox: ProxmoxPort,
+  node: string,
+  results: Results,
+  language: Language,
+): Promise<string> {
+  const texts = presenceTexts[language]
+  const presence = await readPresence(proxmox, node, results)
+  const command = findOpenCommand(results)
+
+  const sentences = [texts[presence]]
+  if (command?.node === node && presence !== 'present') {
+    if (presence === 'going-down') sentences.push(texts[command.action])
+    else if (command.action === 'reboot') sentences.push(texts.notBack)
+  }
+  return fill(sentences.join(' '), { node })
+}

@@ -1,0 +1,70 @@
+/**
+ * Asks a node itself whether it is still on.
+ *
+ * A node that shuts down answers some calls with 500, then resets and refuses connections, and only then falls silent. So a failed
+ * request often shows life. Silence proves nothing either: only a BMC can say that a node is off.
+ */
+import { judgeLiveness, type Liveness, type LivenessFacts } from '../../core/evidence/node-liveness.ts'
+import type { ProxmoxPort } from '../../core/ports.ts'
+import type { RunContext, WorkerWords } from '../../core/worker.ts'
+import {
+  BadReply,
+  CertificateMismatch,
+  CertificateUntrusted,
+  PveError,
+  Unreachable,
+} from '../../proxmox/errors/errors.ts'
+import type { RequestOptions } from '../../proxmox/http/engine.ts'
+
+export const probeTimeoutMs = 3000
+/** A node loses its network before it has written everything and switched off. */
+const powerOffWithinMs = 60_000
+
+export const isCertificateError = (error: unknown): boolean =>
+  error instanceof CertificateMismatch || error instanceof CertificateUntrusted
+
+/** What a failed read shows of the node that it was meant for. @throws the error, if it is no failed read */
+export function interpretFailure(error: unknown): LivenessFacts['api'] {
+  if (error instanceof Unreachable) return error.attempts.some(({ cause }) => isRefusal(cause)) ? 'refuses' : 'silent'
+
+  if (error instanceof PveError && error.nodeUnreachable) {
+    return /connection refused|certificate verify failed/i.test(error.reason) ? 'refuses' : 'silent'
+  }
+  if (error instanceof PveError || error instanceof BadReply) return 'answers'
+  if (isCertificateError(error)) return 'refuses'
+  throw error
+}
+
+/** A name with several addresses gives an error for each. */
+function isRefusal(cause: unknown): boolean {
+  if (cause instanceof AggregateError) return cause.errors.some(isRefusal)
+  return cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED'
+}
+
+/** The uptime, in seconds, is there if the read has succeeded. */
+export async function askNode(
+  proxmox: ProxmoxPort,
+  node: string,
+  options?: RequestOptions,
+): Promise<Pick<LivenessFacts, 'api'> & { uptime?: number }> {
+  try {
+    return { api: 'answers', uptime: (await proxmox.hostStatus(node, options)).uptime }
+  } catch (error) {
+    return { api: interpretFailure(error) }
+  }
+}
+
+/** Waits for the BMC of a silent node to report it off. Without a BMC that answers, its power is unknown. */
+export async function waitForPowerOff(
+  { drills, until }: Pick<RunContext<unknown, WorkerWords>, 'drills' | 'until'>,
+  node: string,
+  withinMs = powerOffWithinMs,
+): Promise<Liveness | 'has-power'> {
+  if (drills.means(node).restore !== 'redfish') return 'unknown'
+
+  const readSettled = async () => {
+    const power = await drills.readPower(node)
+    return power === 'off' || power === 'unknown' ? judgeLiveness({ api: 'silent', power }) : undefined
+  }
+  return (await until(readSettled, { everyMs: 1000, withinMs })) ?? 'has-power'
+}

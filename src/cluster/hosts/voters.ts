@@ -1,0 +1,23 @@
+import { observe } from '../../core/observed.ts'
+import type { CallOptions, ClusterStatus, Proxmox } from '../../proxmox/port.ts'
+import { parseQdevice, type Voters } from './quorum.ts'
+
+/** Reads who votes in a cluster, its QDevice included. */
+export async function readVoters(proxmox: Proxmox, options: CallOptions): Promise<Voters> {
+  return readVotersOf(await proxmox.clusterStatus(options), proxmox, options)
+}
+
+/** Reads the voters for a status that has been read already. What cannot be read is told in `unread`. */
+export async function readVotersOf(
+  { cluster, members }: ClusterStatus,
+  proxmox: Proxmox,
+  options: CallOptions,
+): Promise<Voters> {
+  const [votes, device] = await Promise.all([observe(proxmox.votes(options)), observe(proxmox.qdevice(options))])
+  const voters: Voters = { quorate: cluster?.quorate ?? true, members, votes: votes.isKnown ? votes.value : [] }
+  if (device.isKnown) voters.qdevice = parseQdevice(device.value, members.length)
+
+  const failed = [votes, device].find((reading) => !reading.isKnown)
+  if (cluster && failed) voters.unread = failed.reason
+  return voters
+}

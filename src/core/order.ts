@@ -1,0 +1,137 @@
+import type { Within } from '../orders/rights.ts'
+import type { SeenGuests } from './guests/guest-identity.ts'
+import type { Language } from './language.ts'
+import type { Field, Target } from './message.ts'
+import type { Identity, Role } from './roles.ts'
+
+/**
+ * What a person asked for: one line of text once its command is found, unchanged from the parser to the worker. Plain JSON,
+ * so that it can be stored while it waits. It holds no rights: those are looked up each time they are needed.
+ * `docs/develop/architecture.md` shows its way.
+ */
+export interface Order {
+  /** The key of the card that answers it, made from the chat's event id: a line delivered twice is one order. */
+  card: string
+  /** The command: `vm stop`. */
+  path: string
+  /** The arguments as text, by name. */
+  values: Record<string, string>
+  /** How many jobs it has had before: a retry is a job of its own, and so is a plan that was confirmed again. */
+  run?: number
+
+  /** The whole line as it was typed. */
+  line: string
+  /** The line with the values of its form, once that was sent. */
+  formLine?: string
+  /** The person wants to see the plan only. */
+  explain?: boolean
+
+  /** It is empty for commands that concern no cluster. */
+  cluster: string
+  /** It is about the whole installation; see `Command`. */
+  everything?: true
+  /** The guests and pools that it acts on; known only where somebody's role is limited to pools. */
+  within?: Within
+  /** The guests that it means, from the moment that it waits for people or for a worker. */
+  seen?: SeenGuests
+
+  requester: Identity
+  /** For cards. It travels with the order, because only the bot knows the names that a chat platform shows. */
+  requesterName?: string
+  /**
+   * When the message arrived, in milliseconds. What a job has caused since then may be its own, also if the message is handled,
+   * and confirmed, again because Redis has lost what came after it. A job with a time counts as asked for at that time.
+   */
+  askedAt: number
+  /** The time that `at:` names, in milliseconds. Without one, its job is queued at once. */
+  dueAtMs?: number
+
+  /** The channel, and the card in whose thread the line was typed. */
+  target: Target
+  thread?: string
+  /** The language and the time zone in which the card is written. */
+  language: Language
+  tz: string
+}
+
+/** Who approved an order. The requester's own confirmation is no approval. */
+export interface Approved {
+  approvedBy: Identity[]
+  /** The channel in which each of them clicked: their role there is checked again before the job runs. */
+  approvedIn?: Record<Identity, Target>
+}
+
+/** An order that waits for a click on its card. */
+export interface PendingOrder extends Approved {
+  kind: 'form' | 'confirm' | 'approve'
+  order: Order
+
+  /** Hash of the plan that people see on the card; a form has none. */
+  plan?: string
+  /**
+   * The requester has confirmed and nobody else could approve: they may confirm a second time from `from` on (milliseconds
+   * since the epoch). `event` is the first click, which does not count twice.
+   */
+  solo?: { from: number; event: string }
+  /** Milliseconds since the epoch. */
+  expiresAt: number
+  /** Counts the changes, from 1: of two clicks at once only one is stored. */
+  version: number
+}
+
+/** The click that ended the waiting. */
+export interface Decision {
+  by: Identity
+  /** Milliseconds since the epoch. */
+  at: number
+}
+
+/** Stores the orders that wait, by card, across restarts. Entries are signed: a forged or altered one is not found. */
+export interface PendingOrders {
+  find(card: string): Promise<PendingOrder | undefined>
+  /** Stores a version if the one before it is still the newest (none, for version 1). Returns whether it was stored. */
+  save(pending: PendingOrder): Promise<boolean>
+  /**
+   * Ends the waiting if this version is still the newest. Of several callers, exactly one gets true.
+   * @param decision whose click it was, for people who click later
+   */
+  remove(pending: PendingOrder, decision?: Decision): Promise<boolean>
+  decisionOf(card: string): Promise<Decision | undefined>
+}
+
+/** An order that has become a job: what the worker gets. */
+export interface OrderedJob extends Order, Approved {
+  id: string
+  worker: string
+  payload: unknown
+
+  /** The hash of the plan that it was ordered with, if a command has planned it. */
+  plan?: string
+  /** For a job with a time: the hashes of its plan's `essentials`, if it has any. Format 3 stored one for them all. */
+  essentials?: Record<string, string> | string | undefined
+  /** Somebody had to confirm it. */
+  isConfirmed?: boolean
+  /** This is copied from its `RunPlan`. */
+  isCumulative?: boolean | undefined
+  /** The latest time at which it may begin, in milliseconds. Without one, it must begin within a day. */
+  startBy?: number
+  /** The role that the plan asks of the requester, where that is more than the command's. */
+  role?: Role
+
+  /** Title and fields of the card. */
+  title: string
+  shows: Field[]
+  /** The node that runs it, and that node's clock when it was ordered, in seconds. */
+  node: string
+  since: number
+}
+
+/** The `node` of a job that begins while its cluster may be off. No node is asked for the time: the job is dated by Quorum's clock. */
+export const noNode = ''
+
+/** The id of the job that an order becomes. Its retries have ids of their own: `j-1`, `j-1-r1`, `j-1-r2`. */
+export const jobIdOf = ({ card, run = 0 }: Pick<Order, 'card' | 'run'>): string =>
+  `j-${card.replace(/^[a-z]-/, '')}${run === 0 ? '' : `-r${run}`}`
+
+/** Queues a job. The same id twice is one job. */
+export type Enqueue = (job: OrderedJob) => Promise<{ added: boolean; position: number }>

@@ -1,0 +1,78 @@
+import { readVmidEvents } from '../../core/guests/guest-history.ts'
+import { bestEffort } from '../../core/observed.ts'
+import type { Order } from '../../core/order.ts'
+import type { ProxmoxPort } from '../../core/ports.ts'
+import type { CardClicks, DispatchServices, TypedLine } from '../../orders/events.ts'
+import { executeOrder } from '../../orders/execute.ts'
+import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
+import { readOrder } from '../../orders/read-order.ts'
+import { spellLine } from '../../syntax/spell-line.ts'
+
+/** Runs the command of a button as if the person who clicked had typed it. The line is taken from the signed card. */
+export const commandClicks: CardClicks = async (clicked, locale, services) => {
+  const card = await services.outbox.find(clicked.card)
+  const buttonLine = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
+  if (!card || buttonLine === undefined) return undefined
+
+  // The line names the card's cluster, because the same VMID is another guest in the default cluster of the channel.
+  const needsClusterName = card.cluster && services.clusterNames.length > 1
+  const line = needsClusterName ? `${buttonLine} cluster:${card.cluster}` : buttonLine
+
+  const { event, at = services.now(), identity, target, locales } = clicked
+  const text = `/pve ${spellLine(line, locale.language, services.catalogue)}`
+  const typed: TypedLine = { event, at, identity, target, locales, text }
+
+  // A message that only one person sees cannot have a thread.
+  const thread = card.thread ?? (card.onlyTo === undefined ? card.key : undefined)
+  if (thread) typed.thread = thread
+
+  return {
+    line,
+    isRepeatable: true,
+    async take() {
+      const order = await readOrder(typed, locale, services)
+      const seenAtSeconds = card.seenAtSeconds ?? (await estimateSeenAt(card.key, order, services))
+      await executeOrder(await bindToSeenGuests(order, seenAtSeconds, services), services)
+    },
+  }
+}
+
+/** Older cards are no longer stored. */
+const cardLifetimeSeconds = 14 * 86_400
+
+/**
+ * Dates a card that has no date, such as one of an earlier release, by the end of its job's last task. Any other card is taken to
+ * be older than the last deletion of its guests, so that its buttons never reach a successor.
+ */
+async function estimateSeenAt(card: string, order: Order, services: DispatchServices): Promise<number> {
+  const vmids = await readNamedVmids(order, services)
+  if (vmids.length === 0) return services.now() / 1000
+
+  const proxmox = services.clusters.get(order.cluster)
+  const upids = (await services.jobs.ofCard(card))?.upids ?? []
+  return (await findLastTaskEnd(proxmox, upids)) ?? findTimeBeforeDeletions(proxmox, vmids)
+}
+
+async function findLastTaskEnd(proxmox: ProxmoxPort, upids: readonly string[]): Promise<number | undefined> {
+  // A UPID begins with `UPID:node:`.
+  const node = upids.at(-1)?.split(':')[1]
+  if (node === undefined) return undefined
+
+  const newestFirst = await bestEffort(
+    proxmox.tasks(node, { source: 'all', limit: 1000 }),
+    'the caller then takes an earlier time',
+    [],
+  )
+  return newestFirst.find(({ upid }) => upids.includes(upid))?.endtime
+}
+
+/** Finds the time of the first deletion of these guests that a stored card can have seen. Without one, it is now. */
+async function findTimeBeforeDeletions(proxmox: ProxmoxPort, vmids: readonly number[]): Promise<number> {
+  const nowSeconds = await proxmox.nodeTime('localhost')
+  const eventsByVmid = await readVmidEvents(proxmox, await proxmox.resources(), vmids)
+
+  const deletions = [...eventsByVmid.values()]
+    .flat()
+    .filter(({ kind, atSeconds }) => kind === 'deleted' && atSeconds > nowSeconds - cardLifetimeSeconds)
+  return Math.min(nowSeconds, ...deletions.map(({ atSeconds }) => atSeconds))
+}

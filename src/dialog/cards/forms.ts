@@ -1,0 +1,147 @@
+import type { z } from 'zod'
+import type { Command } from '../../core/command.ts'
+import { Refused } from '../../core/errors.ts'
+import type { Language } from '../../core/language.ts'
+import type { FormField, Target } from '../../core/message.ts'
+import type { Order } from '../../core/order.ts'
+import type { ProxmoxPort } from '../../core/ports.ts'
+import { holds, type Identity } from '../../core/roles.ts'
+import { describeArg, findArg } from '../../core/values/args.ts'
+import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import { buildFormFields, describeMissing, formTitle } from '../../orders/form.ts'
+import { savePending, waitingFor } from '../../orders/order-card.ts'
+import { readLocaleForLine, readOrder } from '../../orders/read-order.ts'
+import { limitToPools, requesterRights, rightsFor } from '../../orders/rights.ts'
+import { type Choice, choices } from '../../syntax/complete.ts'
+import { argumentFaults, listMissingArguments } from '../../syntax/parse.ts'
+import { toMessageError } from '../../syntax/refusal.ts'
+
+/** A form for a dialog of the chat platform. */
+export interface OpenForm {
+  /** The card that waits for the values: they are sent as its `form.submit`. */
+  card: string
+  title: string
+  text: string
+  fields: FormField[]
+  /** Fields whose list is too long to send along: `choices` completes what is typed. */
+  completes: string[]
+  labels: { submit: string; cancel: string }
+  /** Absent: English. */
+  language?: Language
+  /** What sending it does, if it is not `form.submit`. */
+  action?: 'note'
+}
+
+interface Asker {
+  card: string
+  identity: Identity
+  target: Target
+}
+
+/** Kinds of argument that the live cluster completes. */
+const completedKinds = ['guest', 'node', 'storage', 'iso']
+
+/**
+ * Forms in dialogs, which Slack and Discord open only within seconds of a click. So they are made while the event itself
+ * still waits in the inbox. Nothing is changed here except that `prepare` stores the form, as the event would.
+ */
+export class Forms {
+  readonly #services: DispatchServices
+  readonly #live: (cluster: string) => ProxmoxPort
+
+  /** @param live clusters whose lists may be a few seconds old */
+  constructor(services: DispatchServices, live: (cluster: string) => ProxmoxPort) {
+    this.#services = services
+    this.#live = live
+  }
+
+  /** The form that a line opens. Undefined if no argument is missing, or if the line is refused: its card says why. */
+  async prepare(typed: TypedLine): Promise<OpenForm | undefined> {
+    const services = this.#services
+    const locale = await readLocaleForLine(typed, services)
+
+    try {
+      const order = await readOrder(typed, locale, services)
+      if (listMissingArguments(order, services.catalogue.commandAt(order.path)).length === 0) return undefined
+
+      await savePending(waitingFor('form', order, services), services)
+      return await this.#open(order)
+    } catch (error) {
+      if (error instanceof Refused) return undefined
+      throw error
+    }
+  }
+
+  /** The form that waits on this card, for its requester. */
+  async reopen({ card, identity }: Asker): Promise<OpenForm | undefined> {
+    const order = await this.#findWaitingOrder(card)
+    if (!order || !this.#services.access.samePerson(identity, order.requester)) return undefined
+    return this.#open(order)
+  }
+
+  /** What is wrong with these values, by field; empty if nothing is, or if the form no longer waits. */
+  async check(card: string, sent: Record<string, string>): Promise<Record<string, string>> {
+    const order = await this.#findWaitingOrder(card)
+    if (!order) return {}
+
+    const command = this.#services.catalogue.commandAt(order.path)
+    const filled = Object.entries({ ...order.values, ...sent }).filter(([, value]) => value.trim() !== '')
+    const [first, ...others] = argumentFaults({ values: Object.fromEntries(filled) }, command)
+    if (!first) return {}
+
+    const refused = new Refused(first.code, first.values, { others })
+    const refusalTexts = command.text[order.language].refusals
+    return toMessageError(this.#services.words[order.language], refusalTexts, refused).fields ?? {}
+  }
+
+  /** Values for a field from the live cluster; none for people who may not run the command. */
+  async choices({ card, identity, target }: Asker, field: string, typed: string): Promise<Choice[]> {
+    const order = await this.#findWaitingOrder(card)
+    if (!order) return []
+
+    const command = this.#services.catalogue.commandAt(order.path)
+    const schema = findArg(command.args, field)
+    if (!schema || command.cluster === false) return []
+
+    const place = { cluster: order.cluster, channel: target }
+    const { role, pools } = await rightsFor(this.#services.access, command, identity, place)
+    if (!holds(role, command.role)) return []
+
+    const search = typed.trim().toLowerCase()
+    const all = await choices(describeArg(schema), limitToPools(this.#live(order.cluster), pools))
+    return all.filter(({ value, label }) => [value, label].some((text) => text.toLowerCase().includes(search)))
+  }
+
+  async waits(card: string): Promise<boolean> {
+    return (await this.#findWaitingOrder(card)) !== undefined
+  }
+
+  async #findWaitingOrder(card: string): Promise<Order | undefined> {
+    const pending = await this.#services.pendingOrders.find(card)
+    const isOpen = pending?.kind === 'form' && pending.expiresAt >= this.#services.now()
+    return isOpen && this.#services.catalogue.get(pending.order.path) ? pending.order : undefined
+  }
+
+  async #open(order: Order): Promise<OpenForm> {
+    const { card, path, cluster, language, values } = order
+    const { actions } = this.#services.words[language]
+    const command = this.#services.catalogue.commandAt(path)
+
+    const { pools } = await requesterRights(order, this.#services)
+    const live = command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
+    const fields = await buildFormFields(command, values, language, live)
+
+    return {
+      card,
+      title: formTitle(order, this.#services),
+      text: describeMissing(order, listMissingArguments(order, command), this.#services),
+      fields,
+      language,
+      completes: fields.filter((field) => field.type === 'text' && isCompleted(command, field)).map(({ name }) => name),
+      labels: { submit: actions['form.submit'], cancel: actions['form.cancel'] },
+    }
+  }
+}
+
+const isCompleted = ({ args }: Command, { name }: FormField): boolean =>
+  completedKinds.includes(describeArg(args.shape[name] as z.ZodType).kind)

@@ -1,0 +1,241 @@
+import { type Card, CardStage } from '../core/cards/outbox.ts'
+import { Refused, Unavailable } from '../core/errors.ts'
+import { dateButtons } from '../core/guests/guest-identity.ts'
+import { fill, type Locale } from '../core/language.ts'
+import { type Action, type ActionId, offerCode, type Target } from '../core/message.ts'
+import { bestEffort } from '../core/observed.ts'
+import type { Order } from '../core/order.ts'
+import { redact } from '../core/redact.ts'
+import type { Identity } from '../core/roles.ts'
+import { moment } from '../core/time.ts'
+import { originalCard } from '../orders/approvals.ts'
+import { decide } from '../orders/decisions.ts'
+import type { CardClick, Click, DispatchServices, TypedLine } from '../orders/events.ts'
+import { executeOrder } from '../orders/execute.ts'
+import { jobClicks } from '../orders/job.ts'
+import { withLeadsOnError } from '../orders/lead.ts'
+import { shortTitle } from '../orders/order-card.ts'
+import { answerCardKey, readLocale, readLocaleForLine, readOrder, tryReadLine } from '../orders/read-order.ts'
+import { explainPresentRefusal } from '../orders/schedule.ts'
+import { expandShortcut } from '../orders/shortcuts.ts'
+import { refusalMessage } from '../syntax/refusal.ts'
+import { commandClicks } from './cards/command-buttons.ts'
+import { withHintButtons } from './cards/hint-buttons.ts'
+import { detectLanguage } from './resolver/interpret.ts'
+import { findAnsweredButton, offerClicks, rememberCard } from './resolver/replies.ts'
+import { answerGroup, mayBeSentence, type Resolution, resolveLine, type Unresolved } from './resolver/resolve-line.ts'
+import { resolverTexts } from './resolver/texts.ts'
+
+/** What somebody typed or clicked, and where they get the answer if it fails. */
+interface Attempt {
+  identity: Identity
+  target: Target
+  thread?: string | undefined
+  /** The card for the answer. */
+  card: string
+  /** What was typed; for a click the command that would do the same. */
+  line: string
+  action?: ActionId
+  locale: Locale
+}
+
+type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'onlyTo'>
+
+/** Takes what people type and click. Every event is answered, if only by a card that says why nothing was done. */
+export class Dispatch {
+  readonly #services: DispatchServices
+
+  constructor(services: DispatchServices) {
+    this.#services = services
+  }
+
+  /** Takes a typed line. A line that is delivered twice is done once. */
+  async say(typed: TypedLine): Promise<void> {
+    const services = this.#services
+    const locale = await readLocaleForLine(typed, services)
+    const { identity, target, thread, text: line } = typed
+    const card = answerCardKey(typed, services)
+    const attempt = { identity, target, thread, card, line, locale }
+
+    let order: Order | undefined
+    try {
+      const answered = await findAnsweredButton(typed, services)
+      if (answered) return await this.#clickFor(typed, answered, attempt)
+
+      rememberCard(typed, card, services)
+      attempt.line = (await expandShortcut(typed, services)) ?? line
+      order = await readOrder({ ...typed, text: attempt.line }, locale, services)
+      if (tryReadLine(attempt.line, services.catalogue)?.isGroupAlone) await answerGroup(order, typed, services)
+      else await executeOrder(order, services)
+    } catch (thrown) {
+      if (mayBeSentence(thrown)) return this.#resolve(typed, thrown, attempt)
+
+      const remark = order && thrown instanceof Refused ? explainPresentRefusal(order, thrown.code) : undefined
+      await this.#answerError(thrown, attempt, remark === undefined ? {} : { remark })
+    }
+  }
+
+  /** Takes a typed "yes" or "no" as a click. */
+  async #clickFor(typed: TypedLine, { card, button }: { card: Card; button: Action }, attempt: Attempt): Promise<void> {
+    const clicked: Click = { ...typed, card: card.key, action: button.id }
+    if (button.plan !== undefined) clicked.plan = button.plan
+
+    const click = await this.#findClick(clicked, attempt.locale)
+    if (!click) throw new Refused('nothing-waits')
+    attempt.line = click.line
+    await click.take()
+
+    // The command of an offer has answered with its own card, but a decision only changes the question's card.
+    if (button.line !== undefined) return rememberCard(typed, attempt.card, this.#services)
+    const { confirmed, cancelled } = resolverTexts[attempt.locale.language]
+    const title = fill(button.id === 'confirm' ? confirmed : cancelled, { title: card.message.title })
+    await this.#answer(attempt, { message: { title, state: 'info' }, onlyTo: typed.identity })
+  }
+
+  /** Answers a line that is no exact command. */
+  async #resolve(typed: TypedLine, refusal: Refused, first: Attempt): Promise<void> {
+    const services = this.#services
+    // A Spanish sentence may begin with an English command: `status de web`.
+    const isSpanish = detectLanguage(typed.text, services.catalogue) === 'es'
+    const attempt: Attempt = isSpanish ? { ...first, locale: { ...first.locale, language: 'es' } } : first
+
+    const resolution = await resolveLine(typed, attempt.locale, refusal, services).catch(
+      (error): Resolution => ({ kind: 'failed', line: typed.text, error }),
+    )
+    if (resolution.kind === 'unresolved') return this.#answerError(refusal, attempt, resolution)
+    if (resolution.kind === 'failed') return this.#answerError(resolution.error, { ...attempt, line: resolution.line })
+    if (resolution.kind === 'answered') return
+
+    // The resolver offers commands, and the person chooses one with a button.
+    const { message, cluster } = resolution
+    await this.#auditRefusal(attempt, undefined, offerCode)
+    const seenAtSeconds =
+      cluster === undefined ? undefined : await dateButtons(message, () => services.clusters.get(cluster))
+    await this.#answer(attempt, { message, cluster, seenAtSeconds, onlyTo: typed.identity })
+  }
+
+  /** Takes a click on a card. Of several clicks the first counts; the others get a card that says who was faster. */
+  async click(clicked: Click): Promise<void> {
+    const locale = await readLocale(clicked, this.#services)
+    const { identity, target, card: thread, action } = clicked
+    const card = `r-${this.#services.hash(clicked.event)}`
+    const attempt: Attempt = { identity, target, thread, card, line: action, action, locale }
+
+    try {
+      const click = await this.#findClick(clicked, locale)
+      const answerKey = answerCardKey(clicked, this.#services)
+
+      // The button of an offer is removed by its click, which may be delivered again.
+      if (!click && (await this.#services.outbox.find(answerKey))) return
+      if (!click) throw await this.#tooLate(originalCard(clicked.card), locale)
+
+      if (action.startsWith('run.')) rememberCard(clicked, answerKey, this.#services)
+      attempt.line = click.line
+
+      const about = { card, who: identity, target, line: click.line, action }
+      if (click.isRepeatable) await click.take()
+      else await this.#services.once(about, click.take)
+    } catch (thrown) {
+      // The command of a button may have a card already, which says that the cluster is being read.
+      const progressCard = await this.#services.outbox.find(answerCardKey(clicked, this.#services))
+      await this.#answerError(
+        thrown,
+        progressCard ? { ...attempt, card: progressCard.key, thread: progressCard.thread } : attempt,
+      )
+    }
+  }
+
+  /** What a click does: a decision about an order that waits, a button that a feature has registered in `cardClicks`, or one of a job. */
+  async #findClick(clicked: Click, locale: Locale): Promise<CardClick | undefined> {
+    const services = this.#services
+    const onOriginal = { ...clicked, card: originalCard(clicked.card) }
+    const pending = await services.pendingOrders.find(onOriginal.card)
+    if (pending) {
+      return {
+        line: pending.order.line,
+        isRepeatable: true,
+        take: () => decide(onOriginal, pending, locale.language, services),
+      }
+    }
+
+    for (const find of [...services.cardClicks, offerClicks, commandClicks]) {
+      const click = await find(clicked, locale, services)
+      if (click) return click
+    }
+    return jobClicks(onOriginal, locale, services)
+  }
+
+  async #tooLate(card: string, locale: Locale): Promise<Refused> {
+    const decision = await this.#services.pendingOrders.decisionOf(card)
+    if (!decision) return new Refused('nothing-waits')
+    const who = this.#services.access.nameOf(decision.by)
+    return new Refused('already-decided', { who, time: moment(decision.at, locale) })
+  }
+
+  /** Answers with a card that says why nothing was done, and writes that to the audit trail. */
+  async #answerError(
+    thrown: unknown,
+    attempt: Attempt,
+    { says, remark, buttons = [] }: Partial<Unresolved> = {},
+  ): Promise<void> {
+    const { catalogue, words: allWords } = this.#services
+    const { identity, target, thread, line, action, locale } = attempt
+    const error = this.#expectedError(thrown, attempt)
+    // Without Redis there is no answer either. The inbox hands the event in again when Redis is back, and nothing is done twice.
+    if (error.code === 'redis-gone' || error.code === 'audit-gone') throw error
+
+    const read = tryReadLine(line, catalogue)
+    const path = read?.entry.path
+    await this.#auditRefusal(attempt, path, error.code)
+
+    const words = allWords[locale.language]
+    const buttonLabel = line === action ? (words.actions as Record<string, string>)[action] : undefined
+    const refusals = path === undefined ? undefined : catalogue.commandAt(path).text[locale.language].refusals
+    const own = { ...refusals, ...(await this.#services.explainOutage(error, locale)) }
+    const title = buttonLabel ?? redact(shortTitle(line))
+    const context = { title, command: path ?? '', line: shortTitle(line), identity }
+    const message = refusalMessage(words, own, error, context)
+    if (error.code === 'internal') message.state = 'failed'
+    if (says && message.error) message.error.says = says
+    if (remark) message.text = remark
+
+    const conversation = { identity, target, thread }
+    const answer: Answer = await withHintButtons(message, { conversation, read, words, own }, this.#services)
+    if (buttons.length > 0) answer.message.actions = [...buttons, ...(answer.message.actions ?? [])]
+    if (error instanceof Refused && error.code !== 'internal') answer.onlyTo = identity
+
+    if (read?.entry.command.lead) {
+      const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }
+      if (thread !== undefined) typed.thread = thread
+      const leading = withLeadsOnError(answer, { typed, locale, error }, this.#services)
+      Object.assign(answer, await bestEffort(leading, 'the error must be answered, and is not green'))
+    }
+    await this.#answer(attempt, answer)
+  }
+
+  async #answer({ card: key, target, thread, locale }: Attempt, answer: Answer): Promise<void> {
+    const card: Card = { ...answer, key, target, language: locale.language, order: CardStage.waiting }
+    if (thread !== undefined) {
+      card.thread = thread
+      card.message = { ...answer.message, thread }
+    }
+    await this.#services.outbox.put(card)
+  }
+
+  /** An error that has a text for people. Any other is a bug: it is logged, and the card has the id to find it in the log. */
+  #expectedError(thrown: unknown, { card, line }: Attempt): Refused | Unavailable {
+    if (thrown instanceof Refused || thrown instanceof Unavailable) return thrown
+
+    const explained = this.#services.explain(thrown)
+    if (explained) return explained
+    return new Refused('internal', { incident: this.#services.report(thrown, { card, title: shortTitle(line) }) })
+  }
+
+  /** The person gets an answer also when the audit trail cannot be written. */
+  async #auditRefusal(attempt: Attempt, path: string | undefined, result: string): Promise<void> {
+    const { identity: who, target, thread: card, line, action } = attempt
+    await this.#services
+      .audit({ kind: 'refused', who, target, card, path, line, action, result })
+      .catch((error) => this.#services.report(error, { refused: result }))
+  }
+}

@@ -1,0 +1,295 @@
+/** Takes the arguments of a command out of a sentence. */
+import type { z } from 'zod'
+import type { Command } from '../../core/command.ts'
+import { type ArgKind, describeArg } from '../../core/values/args.ts'
+import { parseDurationMs } from '../../core/values/duration.ts'
+import { findPeriodWord } from '../../core/values/period-words.ts'
+import { parseSize } from '../../core/values/size.ts'
+import { isGrammar, type Lexicon } from './lexicon.ts'
+import { followsUsedWord } from './new-name.ts'
+import type { Pattern } from './phrase-index.ts'
+import { isAddition, smallestLikelyDiskBytes, totalOf } from './quantities.ts'
+import type { Sentence } from './sentence.ts'
+import { takePlace } from './take-place.ts'
+import type { Inventory, NamedGuest, ThingKind } from './things.ts'
+import type { WordPool } from './word-pool.ts'
+import type { Word } from './words.ts'
+
+/** An argument has the same name in every command, so its name says what it takes. Its kind decides for the other names. */
+const thingsByName: Readonly<Record<string, readonly ThingKind[]>> = {
+  host: ['address'],
+  volume: ['iso'],
+  url: ['url'],
+  osd: ['osd', 'number'],
+  cores: ['cores'],
+  memory: ['memory', 'size'],
+  size: ['disk', 'size'],
+  nic: ['device'],
+  device: ['device'],
+  at: ['time'],
+  when: ['time'],
+  guests: ['guest'],
+  nodes: ['node'],
+  limit: ['number'],
+  most: ['number'],
+  lines: ['number'],
+  lesson: ['number'],
+  speed: ['number'],
+}
+
+const thingsByKind: Partial<Record<ArgKind, readonly ThingKind[]>> = {
+  guest: ['guest', 'template'],
+  node: ['node'],
+  storage: ['storage'],
+  iso: ['iso'],
+  job: ['job'],
+  incident: ['incident'],
+  disk: ['disk', 'size'],
+  template: ['system'],
+}
+
+/** The arguments that take all things of their kind, and what separates them. */
+const listSeparators: Readonly<Record<string, string>> = { guests: ',', nodes: ',', at: ' ', when: ' ' }
+
+/** The systemd units of a node that people name without `.service`. */
+const unitPattern =
+  /^(?:kernel|corosync|pve(?:daemon|proxy|statd|scheduler)|pve-[a-z-]+|ceph-[\w@.-]+|watchdog-mux|qmeventd|chrony|cron|ssh|[\w@.-]+\.service)$/
+
+export interface FillContext {
+  sentence: Sentence
+  lexicon: Lexicon
+  inventory: Inventory
+}
+
+/** The arguments of one reading. */
+export class ArgumentFiller {
+  readonly values: Record<string, string> = {}
+  readonly #pattern: Pattern
+  readonly #command: Command
+  readonly #context: FillContext
+  readonly #pool: WordPool
+
+  constructor(pattern: Pattern, context: FillContext, pool: WordPool) {
+    this.#pattern = pattern
+    this.#command = pattern.entry.command
+    this.#context = context
+    this.#pool = pool
+  }
+
+  fill(): void {
+    for (const pair of this.#pattern.args.split(' ').filter(Boolean)) this.#fillImplied(pair)
+
+    // Guests come first, since sizes and nodes are read in the light of the guest.
+    const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
+    const isGuest = ([, schema]: [string, z.ZodType]): number => Number(describeArg(schema).kind === 'guest')
+
+    for (const [name, schema] of schemas.sort((a, b) => isGuest(b) - isGuest(a))) {
+      if (name in this.values) continue
+      const value = this.#findValue(name, schema)
+      if (value !== undefined) this.values[name] = value
+    }
+
+    this.#fillNewName()
+  }
+
+  /** Makes a word the guest or the node of the command, although the cluster has nothing of that name. */
+  fillPlace(place: string, word: Word): void {
+    const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
+    const [name] = schemas.find(([key, schema]) => describeArg(schema).kind === place && !(key in this.values)) ?? []
+    if (name !== undefined) this.values[name] = this.#pool.takeText(word, place)
+  }
+
+  /** Fills an argument that the phrase itself sets, such as `content:iso`, or takes from a place, such as `guest:{node}`. */
+  #fillImplied(pair: string): void {
+    const [name = '', value = ''] = pair.split(/:(.*)/)
+    const place = /^\{(\w+)\}$/.exec(value)?.[1]
+    const found =
+      place === undefined
+        ? value.replaceAll('_', ' ')
+        : takePlace(place, this.#pattern, this.#context.sentence, this.#pool)
+    if (found !== undefined) this.values[name] = found
+  }
+
+  #findValue(name: string, schema: z.ZodType): string | undefined {
+    const { kind, options } = describeArg(schema)
+    if (kind === 'boolean') return this.#findFlag(name)
+    if (name === 'since' && kind === 'text') return this.#findSince()
+    if (name === 'for' || name === 'since') return this.#findDuration(options)
+    if (name === 'service') return this.#findService()
+    // The options of these are everyday verbs: "stop the backup" is no backup with `mode:stop`.
+    if (name === 'mode' || name === 'state') return undefined
+    if (kind === 'choice') return this.#findChoice(options ?? [])
+    if (kind === 'vmid') return this.#findNewVmid()
+    if (kind === 'guest') return this.#findGuest(name)
+    if (kind === 'node') return this.#findNode()
+    if (name === 'vmids') return this.#findMoreGuests()
+
+    const kinds = name === 'disk' && kind === 'word' ? ['device'] : (thingsByName[name] ?? thingsByKind[kind])
+    const words = kinds ? this.#pool.listThings(kinds) : this.#pool.listUnused((word) => this.#isValueOf(name, word))
+    const separator = listSeparators[name]
+    if (separator && words.length > 0) return this.#pool.takeList(words, separator)
+
+    const word = words.find((candidate) => this.#isLikely(name, candidate))
+    return word && this.#takeAmount(name, word)
+  }
+
+  /** A number belongs to the argument whose name stands before it: "keep 4", "vlan 20". */
+  #isValueOf(name: string, word: Word): boolean {
+    const label = this.#pool.wordBefore(word)
+    if (word.thing?.kind !== 'number' || !label || label.term !== this.#context.lexicon.find(name)?.term) return false
+
+    this.#pool.used.add(label)
+    return true
+  }
+
+  #isLikely(name: string, { thing }: Word): boolean {
+    const isAlternativeToDisk = name === 'memory' && thing?.kind === 'size' && 'disk' in this.#command.args.shape
+    if (!isAlternativeToDisk) return true
+    return (parseSize(thing.value, 'G') ?? 0) < smallestLikelyDiskBytes || this.#pool.listThings(['disk']).length > 0
+  }
+
+  #takeAmount(name: string, word: Word): string {
+    const { words } = this.#context.sentence
+    const value = this.#pool.take(word)
+    this.#pool.emptyPlaces.delete(name === 'disk' ? 'size' : name)
+
+    const isOfExistingGuest = 'guest' in this.values
+    const mayBeRelative = name === 'memory' || name === 'cores'
+    if (this.#pool.guest && isOfExistingGuest && mayBeRelative) return totalOf(words, word, this.#pool.guest)
+
+    const takesAddition = describeArg(this.#command.args.shape[name] as z.ZodType).kind === 'newSize'
+    const amount = value.replace(/^\+/, '')
+    return takesAddition && isAddition(words, word) ? `+${amount}` : amount
+  }
+
+  /** A filter of a list is named by its word: "failed tasks". A flag of a change is too important to be guessed. */
+  #findFlag(name: string): string | undefined {
+    if (this.#command.risk !== 'reads') return undefined
+
+    const [word] = this.#pool.listUnused(({ term }) => term === this.#context.lexicon.find(name)?.term)
+    if (word) this.#pool.used.add(word)
+    return word && 'true'
+  }
+
+  /** Where only some durations are allowed, this chooses the shortest one that is long enough. */
+  #findDuration(options: readonly string[] | undefined): string | undefined {
+    const [word] = this.#pool.listThings(['duration'])
+    if (!word) return undefined
+
+    const value = this.#pool.take(word)
+    const isLongEnough = (option: string): boolean => parseDurationMs(option)! >= parseDurationMs(value)!
+    return options ? (options.find(isLongEnough) ?? options.at(-1)) : value
+  }
+
+  /** A word such as "yesterday" may be a word of the phrase too, since it makes the sentence a question about the past. */
+  #findSince(): string | undefined {
+    const [duration] = this.#pool.listThings(['duration'])
+    if (duration) return this.#pool.take(duration)
+
+    const parts: string[] = []
+    const periodWord = this.#pool.words.find(({ text, thing }) => !thing && findPeriodWord(text))
+    if (periodWord) parts.push(findPeriodWord(this.#pool.takeText(periodWord, 'since'))!)
+
+    const times = this.#pool.listThings(['time'])
+    if (times.length > 0) parts.push(this.#pool.takeList(times, ' '))
+    return parts.length === 0 ? undefined : parts.join(' ')
+  }
+
+  #findService(): string | undefined {
+    const [word] = this.#pool.listUnused(({ text, thing }) => !thing && unitPattern.test(text.toLowerCase()))
+    return word && this.#pool.takeText(word, 'service').toLowerCase()
+  }
+
+  #findChoice(options: readonly string[]): string | undefined {
+    for (const word of this.#pool.listUnused(({ term }) => !isGrammar(term) && term !== 'unknown')) {
+      const isMeant = (option: string): boolean =>
+        word.thing?.kind === 'system'
+          ? option.startsWith(`${word.text.toLowerCase()}-`)
+          : this.#context.lexicon.find(option)?.term === word.term
+
+      const version = this.#pool.words[this.#pool.words.indexOf(word) + 1]?.text ?? ''
+      const meantOptions = options.filter(isMeant)
+      if (meantOptions.length === 0) continue
+
+      this.#pool.used.add(word)
+      return meantOptions.find((option) => option.endsWith(`-${version}`)) ?? meantOptions[0]
+    }
+    return undefined
+  }
+
+  /** A new VMID follows the words that are understood already, as in `qm clone 9000 200`. */
+  #findNewVmid(): string | undefined {
+    const [word] = this.#pool
+      .listThings(['number'])
+      .filter(
+        (candidate) => candidate.text.length >= 3 && followsUsedWord(candidate, this.#pool.words, this.#pool.used),
+      )
+    return word && this.#pool.take(word)
+  }
+
+  #findGuest(name: string): string | undefined {
+    const [word] = this.#pool.listThings(name === 'template' ? ['template'] : ['guest', 'template'])
+    if (word) {
+      this.#pool.emptyPlaces.delete('guest')
+      return this.#pool.take(word)
+    }
+    return name === 'guest' ? undefined : this.#findTemplateOfSystem()
+  }
+
+  /** "the debian template" is the only template whose name begins so. */
+  #findTemplateOfSystem(): string | undefined {
+    const [word] = this.#pool.listThings(['system'])
+    if (!word || this.#pool.words.some(({ term }) => term === 'iso')) return undefined
+
+    const isOfSystem = ({ template, name }: NamedGuest): boolean =>
+      template && name.toLowerCase().startsWith(word.text.toLowerCase())
+    const [only, second] = this.#context.inventory.guests.filter(isOfSystem)
+    if (!only || second) return undefined
+
+    this.#pool.used.add(word)
+    this.#pool.emptyPlaces.delete('guest')
+    return only.name
+  }
+
+  #findNode(): string | undefined {
+    // In "restart web on pve1" and "move web from pve1", the node only says where the guest is.
+    for (const word of this.#pool.listThings(['node'])) {
+      const before = this.#pool.wordBefore(word)
+      const isOrigin = /^(?:from|off|of|del?|desde)$/i.test(before?.text ?? '')
+      const isLocation = word.thing?.value === this.#pool.guest?.node && before?.term === 'filler'
+      if ('guest' in this.values && (isOrigin || isLocation)) this.#pool.used.add(word)
+    }
+
+    // For a command on many guests, a node means all guests on it. Only a phrase can say so.
+    if ('vmids' in this.#command.args.shape && !this.#pool.emptyPlaces.has('node')) return undefined
+
+    const nodes = this.#pool.listThings(['node'])
+    const word = nodes.find((candidate) => this.#pool.wordBefore(candidate)?.term === 'to') ?? nodes[0]
+    return word && this.#pool.take(word)
+  }
+
+  /** "restart web and db" is one command on both. */
+  #findMoreGuests(): string | undefined {
+    const first = this.#pool.guest
+    const isListed = (word: Word): boolean =>
+      this.#pool.wordBefore(word)?.term === 'and' || !!this.#pool.wordBefore(word)?.thing?.guest
+    const others = this.#pool.listThings(['guest']).filter((word) => word.term === 'value' && isListed(word))
+    if (!first || others.length === 0) return undefined
+
+    for (const word of others) this.#pool.used.add(word)
+    delete this.values.guest
+    return [first, ...others.map(({ thing }) => thing!.guest!)].map(({ vmid }) => vmid).join(',')
+  }
+
+  /** The name of a new guest, snapshot or host. A name that can be given by position is the subject of its command. */
+  #fillNewName(): void {
+    const name = this.#command.positionals?.find(
+      (candidate) => ['name', 'host'].includes(candidate) && !(candidate in this.values),
+    )
+    const word = name === undefined ? undefined : this.#pool.findNewName(this.#command)
+    if (name === undefined || !word) return
+
+    const isValid = (this.#command.args.shape[name] as z.ZodType).safeParse(word.text).success
+    if (isValid) this.values[name] = this.#pool.takeText(word, 'name')
+  }
+}

@@ -1,0 +1,237 @@
+/** Finds the commands that a sentence may mean. It reads no cluster and changes nothing. See docs/develop/architecture.md. */
+
+import type { Risk } from '../../core/command.ts'
+import type { Language } from '../../core/language.ts'
+import { plain } from '../../core/plain.ts'
+import { readsAt, takesAt } from '../../syntax/at-argument.ts'
+import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
+import { byNeed } from '../../syntax/everyday.ts'
+import { quote, writeLine } from '../../syntax/write-line.ts'
+import { isGrammar } from './lexicon.ts'
+import { leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
+import { emptyInventory, getPhraseIndex } from './phrase-index.ts'
+import { isLoneVerb, isRequested } from './requested.ts'
+import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
+import type { Inventory } from './things.ts'
+import { findTimeOfChange, type TimeOfChange } from './time-of-change.ts'
+import { isVague } from './weights.ts'
+import { isTooLong, isUnknown, type Word } from './words.ts'
+
+/** One thing that a sentence may mean. */
+export interface Reading {
+  entry: Entry
+  /** The exact command, in English. */
+  line: string
+  isChange: boolean
+  /** It names an address, which its plan might contact. */
+  hasAddress: boolean
+  /** From 0 to 1. */
+  score: number
+}
+
+type Verdict =
+  /** The first reading is meant. */
+  | 'sure'
+  /** One of the readings may be meant. */
+  | 'unsure'
+  /** The sentence speaks of a change without asking for it, as in "do not stop db". */
+  | 'refrain'
+  | 'nothing'
+
+export interface Interpretation {
+  verdict: Verdict
+  /** At most three, the likeliest first. */
+  readings: Reading[]
+  /** Some word is neither known nor a name in the cluster, such as the number of a guest that does not exist. */
+  hasUnknownWords: boolean
+}
+
+type Decision = Omit<Interpretation, 'hasUnknownWords'>
+
+const maxReadings = 3
+
+const minScores = {
+  /** From here on a read is answered at once. */
+  sure: 0.55,
+  /** The same in a sentence with a negation or a condition. */
+  sureDespiteDoubt: 0.7,
+  /** From here on a read gets a button. */
+  possible: 0.34,
+}
+
+/** The more a change can harm, the more of the sentence it must account for. */
+const minScoreOfChange: Record<Risk, number> = { reads: 0.6, changes: 0.58, endangers: 0.62, destroys: 0.74 }
+
+/** How far behind the first reading another one is still offered. A second change must fit as well as the first. */
+const margins = { read: 0.15, change: 0.005 }
+
+/** @param inventory what the person may see of the cluster, if it could be read */
+export function interpret(
+  text: string,
+  catalogue: Catalogue,
+  inventory?: Inventory,
+  teamNames: readonly string[] = [],
+): Interpretation {
+  if (isTooLong(text)) return { verdict: 'nothing', readings: [], hasUnknownWords: true }
+
+  const index = getPhraseIndex(catalogue)
+  const { lexicon } = index
+  const names = inventory ?? emptyInventory
+  const sentence = readSentence(text, lexicon, names, teamNames)
+  const areNamesKnown = inventory !== undefined
+  const context = { sentence, lexicon, inventory: names, catalogue, index, areNamesKnown }
+
+  const isUnexplained = (word: Word): boolean => isUnknown(word) || ['number', 'pair'].includes(word.thing?.kind ?? '')
+  const whole = { ...decide(context), hasUnknownWords: sentence.words.some(isUnexplained) }
+
+  const time = findTimeOfChange(sentence)
+  if (!time || isTimeTaken(whole)) return whole
+
+  const rest = readSentence(time.rest, lexicon, names, teamNames)
+  const readings = listReadingsAt(decide({ ...context, sentence: rest }), time)
+  if (readings.length > 0) return { verdict: 'sure', readings, hasUnknownWords: rest.words.some(isUnexplained) }
+
+  // A change that was asked for with a time is never offered for now.
+  const reads = whole.readings.filter(({ isChange }) => !isChange)
+  return reads.length === whole.readings.length ? whole : { ...whole, verdict: 'refrain', readings: reads }
+}
+
+/** Whether the time is an argument of the likeliest change, as in "back up db at 3am", or a part of its note. */
+function isTimeTaken({ readings: [first] }: Decision): boolean {
+  if (!first?.isChange) return false
+
+  const { command } = first.entry
+  return !readsAt(command) || ['when', 'until', 'handoff', 'text'].some((name) => name in command.args.shape)
+}
+
+/** The changes that the sentence asks for without its time, each ordered for that time. */
+function listReadingsAt({ readings }: Decision, { at, isInOtherClause }: TimeOfChange): Reading[] {
+  const canWait = ({ entry }: Reading): boolean => takesAt(entry.command)
+  if (isInOtherClause || !readings[0] || !canWait(readings[0])) return []
+
+  return readings.filter(canWait).map((reading) => ({ ...reading, line: `${reading.line} at:${quote(at)}` }))
+}
+
+function decide(context: MatchContext): Decision {
+  const { sentence, index } = context
+  const matches = index
+    .search(sentence.words.flatMap(toSearchTerms))
+    .flatMap((pattern) => matchPattern(pattern, context) ?? [])
+    .filter((match) => isPlausible(match, context))
+    .sort(byLikelihood)
+
+  const [likeliest] = matches
+  // "How do I see the nodes" is best answered with the nodes, but `help nodes` asks for the help.
+  const needsHelp = likeliest && (isChange(likeliest) || /^\s*(?:help|ayuda)\b(?! me\b)/i.test(sentence.text))
+  if (sentence.isHowTo && needsHelp && likeliest.entry.path !== 'help') return explainHow(likeliest, context)
+
+  const allowed = matches.filter((match) => !isChange(match) || isRequested(match, context))
+  const readings = selectMatches(allowed).map(toReading)
+
+  return { verdict: judge(readings[0], matches, allowed, sentence), readings }
+}
+
+/** @param first the likeliest of the `allowed` matches */
+function judge(first: Reading | undefined, matches: Match[], allowed: Match[], sentence: Sentence): Verdict {
+  const isDoubtful = sentence.doubts.length > 0
+  const asksWhatIf = allowed[0]?.pattern.terms.includes('if')
+  const minScore = isDoubtful && !asksWhatIf ? minScores.sureDespiteDoubt : minScores.sure
+  if (first && (first.isChange || first.score >= minScore)) return 'sure'
+
+  // "Do not stop db" is understood well enough, so it is not answered with "which one do you mean?"
+  const speaksOfChange = isDoubtful && sentence.words.some(({ form }) => form !== undefined)
+  if (speaksOfChange || matches[0] !== allowed[0]) return 'refrain'
+  return first ? 'unsure' : 'nothing'
+}
+
+/** The language of a line that is no exact command, where its words tell. */
+export const detectLanguage = (text: string, catalogue: Catalogue): Language | undefined =>
+  isTooLong(text)
+    ? undefined
+    : detectSentenceLanguage(readSentence(text, getPhraseIndex(catalogue).lexicon, emptyInventory))
+
+function toSearchTerms({ term, form, thing }: Word): string[] {
+  const query = [term]
+  if (term === 'container') query.push('vm')
+  if (form === 'past') query.push('past')
+  if (thing) query.push(`{${thing.kind}}`)
+  if (thing?.kind === 'template') query.push('{guest}')
+  if (thing?.kind === 'size') query.push('{memory}')
+  if (thing?.kind === 'disk') query.push('{size}')
+  if (thing?.kind === 'pair') query.push(`{${thing.value.split(/[:=]/)[0]}}`)
+  return query
+}
+
+const isChange = ({ entry: { command } }: Match): boolean =>
+  command.risk !== 'reads' || command.phrases?.isChange === true
+
+function isPlausible(match: Match, { sentence }: MatchContext): boolean {
+  const { score, entry, used } = match
+  // Among unknown words, a corrected or vague one most likely belongs to another subject: "a good movie".
+  const isGuess = [...used].every(
+    (word) => isUnknown(word) || (!word.thing && (isVague(word.term) || isGrammar(word.term))),
+  )
+  const isGreeting = entry.path === 'hello' && used.has(sentence.words[0]!) && !sentence.words[0]?.isCorrected
+  if (isGuess && !isGreeting && leftOver(match, sentence).some(isUnknown)) return false
+
+  if (isChange(match) && isLoneVerb(match, sentence)) return false
+
+  // Whatever is said about a guest or a node, its card may help.
+  if (match.keywords.length === 0 && !isChange(match) && !isGuess) return true
+
+  return score >= (isChange(match) ? minScoreOfChange[entry.command.risk] : minScores.possible)
+}
+
+const risks: readonly Risk[] = ['reads', 'changes', 'endangers', 'destroys']
+
+/** "corosync" and "quorum" are one term, but two entries of the glossary. */
+const countLiteralWords = ({ pattern, keywords }: Match): number =>
+  keywords.filter(({ text }) => plain(pattern.text).includes(plain(text))).length
+
+/** "The logs of pve2" means the phrase with a place for a node, and not one whose command could also filter by a node. */
+const countNodePlaces = ({ pattern, emptyPlaces }: Match): number =>
+  Number(pattern.places.includes('node') && !emptyPlaces.includes('node'))
+
+/** Of two readings that fit equally, the one with more of the sentence's words wins, and then the one that risks less. */
+function byLikelihood(a: Match, b: Match): number {
+  const rankRisk = ({ entry }: Match): number => risks.indexOf(entry.command.risk)
+  const lead =
+    b.score - a.score ||
+    b.used.size - a.used.size ||
+    countNodePlaces(b) - countNodePlaces(a) ||
+    countLiteralWords(b) - countLiteralWords(a)
+  return lead || rankRisk(a) - rankRisk(b) || byNeed(a.entry.path, b.entry.path)
+}
+
+function toReading(match: Match): Reading {
+  const { entry, values, score } = match
+  const hasAddress = [values.host, values.url].some((value) => /[.:]/.test(value ?? ''))
+  return { entry, line: writeLine(entry, values), isChange: isChange(match), hasAddress, score }
+}
+
+/** The first match and those that are nearly as good, each command once. */
+function selectMatches(matches: readonly Match[]): Match[] {
+  const [first] = matches
+  if (!first) return []
+
+  const isClose = (match: Match): boolean => {
+    // The glossary knows so many words that it would be second to many questions.
+    if (match !== first && match.entry.path === 'glossary') return false
+
+    const lag = first.score - match.score
+    return isChange(match) ? lag <= margins.change && match.used.size >= first.used.size : lag <= margins.read
+  }
+  const isBestOfCommand = (match: Match): boolean => matches.find(({ entry }) => entry === match.entry) === match
+
+  return matches.filter((match) => isClose(match) && isBestOfCommand(match)).slice(0, maxReadings)
+}
+
+/** "How do I …" is answered with the command's help, and the command itself is one click away. */
+function explainHow(match: Match, { catalogue, sentence }: MatchContext): Decision {
+  const change = toReading(match)
+  const help = catalogue.get('help')
+  if (!help) return { verdict: 'nothing', readings: [] }
+
+  const explanation = { ...change, entry: help, line: `help ${change.entry.path}`, isChange: false }
+  return { verdict: 'sure', readings: sentence.doubts.length > 0 ? [explanation] : [explanation, change] }
+}

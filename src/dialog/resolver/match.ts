@@ -1,0 +1,236 @@
+/** Compares a sentence with one phrase. */
+
+import { Refused } from '../../core/errors.ts'
+import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
+import { assignArguments, listMissingArguments, tokenize } from '../../syntax/parse.ts'
+import { ArgumentFiller, type FillContext } from './fill-arguments.ts'
+import { isGrammar } from './lexicon.ts'
+import type { Pattern, PhraseIndex } from './phrase-index.ts'
+import type { Sentence } from './sentence.ts'
+import { isVague, weightWhenLeft, weightWhenUsed } from './weights.ts'
+import { WordPool } from './word-pool.ts'
+import { isUnknown, type Word } from './words.ts'
+
+export interface MatchContext extends FillContext {
+  catalogue: Catalogue
+  index: PhraseIndex
+  /** If the cluster could not be read, no names are known, and any unknown word may be one. */
+  areNamesKnown: boolean
+}
+
+export interface Match {
+  pattern: Pattern
+  /** The pattern's command, or the one for containers. */
+  entry: Entry
+  values: Record<string, string>
+  /** The words that stand for the terms of the phrase. */
+  keywords: Word[]
+  /** The keywords and the words of the arguments. */
+  used: Set<Word>
+  /** Words of other clauses, which give a reason: "drain pve3, it needs a new fan". */
+  asides: Set<Word>
+  /** The places of the phrase that the sentence has no value for. */
+  emptyPlaces: string[]
+  /** Its guest or node is a word that the cluster has no name for. */
+  hasGuessedName: boolean
+  /** From 0 to 1: how much of the sentence the phrase accounts for, less what the sentence lacks. */
+  score: number
+}
+
+/** People leave out these words of a command's name: "nodes" is "node list". In a phrase, only `show` may be left out. */
+const optionalTerms = ['list', 'show', 'status']
+
+/** Each circumstance multiplies the score of a match, or the weight of a word that is left over. */
+const factors = {
+  missingOptionalTerm: 0.96,
+  emptyGuestPlace: 0.8,
+  emptyPlace: 0.7,
+  guessedName: 0.9,
+  /** A read that would only open a form answers nothing. */
+  incompleteRead: 0.5,
+  /** "How do I remove a dead node" asks about the removal, not about dead nodes. */
+  readAsHowTo: 0.85,
+  /** Storages are often called after what they hold, such as `vms` and `backups`. */
+  wordAsStorage: 0.78,
+  aside: 0.25,
+  /** A word of another phrase of the same command. */
+  relatedWord: 0.35,
+}
+
+/** The words that only say what kind of thing an argument is: "the vm web", "4G of memory". */
+const kindTerms: Readonly<Record<string, readonly string[]>> = {
+  guest: ['vm', 'container', 'server'],
+  template: ['vm', 'template'],
+  system: ['template', 'iso'],
+  node: ['node', 'server'],
+  address: ['node', 'server', 'ip'],
+  storage: ['storage'],
+  iso: ['iso'],
+  memory: ['memory'],
+  disk: ['disk', 'space'],
+  device: ['disk'],
+  cores: ['cores'],
+  number: ['line'],
+}
+
+/** Fills a phrase from the sentence and scores it. There is no match if the sentence lacks a word that the phrase needs. */
+export function matchPattern(pattern: Pattern, context: MatchContext): Match | undefined {
+  const { sentence } = context
+  const keywords = pattern.terms.flatMap((term) => sentence.words.find((word) => standsFor(word, term, pattern)) ?? [])
+  const missingTerms = pattern.terms.filter((term) => !keywords.some((word) => standsFor(word, term, pattern)))
+  const optional = pattern.text === pattern.entry.path ? optionalTerms : ['show']
+  if (!missingTerms.every((term) => optional.includes(term))) return undefined
+
+  const used = new Set(keywords)
+  const asides = findAsides(sentence, keywords)
+  const hasOwnTarget = sentence.words.some((word) => isTarget(word) && !asides.has(word) && !used.has(word))
+  const available = sentence.words.filter(
+    (word) => !asides.has(word) || (word.thing && !(hasOwnTarget && isTarget(word))),
+  )
+
+  const pool = new WordPool(available, used, pattern.places)
+  const filler = new ArgumentFiller(pattern, context, pool)
+  fillPairs(pattern.entry, filler, pool, context)
+  filler.fill()
+  // Such a phrase is everyday language without the name: "I need ana".
+  if (pool.emptyPlaces.has('colleague')) return undefined
+
+  const hasGuessedName = keywords.length > 0 && guessName(filler, pool, context)
+
+  // "Reboot a node" leaves the place empty on purpose, and the command's form asks for it.
+  const announced = sentence.words.filter(({ term }) => pool.emptyPlaces.has(term === 'vm' ? 'guest' : term))
+  for (const word of announced.filter(({ term }) => term === 'vm' || term === 'node')) used.add(word)
+
+  const emptyPlaces = [...pool.emptyPlaces]
+  const isIncomplete = emptyPlaces.length > 0 || (missingTerms.length > 0 && used.size === keywords.length)
+  const hasOnlyVagueWords = keywords.every(({ term }) => isVague(term))
+  if (used.size === 0 || (hasOnlyVagueWords && isIncomplete)) return undefined
+
+  const entry = chooseEntry(pattern, pool, context)
+  const match = { pattern, entry, values: filler.values, keywords, used, asides, hasGuessedName, emptyPlaces }
+  const score = scoreCoverage(match, context) * scoreCompleteness(match, sentence)
+  return { ...match, score: score * factors.missingOptionalTerm ** missingTerms.length }
+}
+
+function standsFor(word: Word, term: string, { entry }: Pattern): boolean {
+  if (word.term === term) return true
+  if (term === 'past') return word.form === 'past'
+  return term === 'vm' && word.term === 'container' && entry.command.also !== undefined
+}
+
+const isTarget = ({ thing, term }: Word): boolean => term === 'value' && (thing?.kind === 'node' || !!thing?.guest)
+
+/** The words of the clauses that have no keyword and say something of their own. A clause that gives an order is no aside. */
+function findAsides({ words, requested }: Sentence, keywords: readonly Word[]): Set<Word> {
+  const isAside = (clause: number): boolean => {
+    const clauseWords = words.filter((word) => word.clause === clause)
+    const [first] = clauseWords.filter(({ term }) => !['filler', 'please', 'and'].includes(term))
+    if (first?.form === 'imperative' && requested.has(first)) return false
+    return (
+      clauseWords.some(({ term }) => term !== 'value' && !isGrammar(term)) &&
+      !clauseWords.some((word) => keywords.includes(word))
+    )
+  }
+
+  return new Set(keywords.length === 0 ? [] : words.filter(({ clause }) => isAside(clause)))
+}
+
+/** Arguments that were typed as in an exact line are read by the parser. */
+function fillPairs(
+  { path }: Entry,
+  filler: ArgumentFiller,
+  pool: WordPool,
+  { sentence, catalogue }: MatchContext,
+): void {
+  for (const word of sentence.words) {
+    if (word.thing?.kind !== 'pair') continue
+
+    try {
+      const found = catalogue.findExact(tokenize(`${path} ${word.thing.value}`))
+      if (!found) continue
+
+      const { values } = assignArguments(found.rest, found.entry.command)
+      const [name, value] = Object.entries(values)[0] ?? []
+      // The parser takes a pair with an unknown key for a positional value.
+      if (name === undefined || value === undefined || value === word.thing.value) continue
+
+      filler.values[name] = value
+      pool.takeText(word, name)
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error
+    }
+  }
+}
+
+/**
+ * Takes an unknown word for the guest or node that the phrase lacks, so that the command itself can say that there is none of
+ * that name. Returns whether it did.
+ */
+function guessName(filler: ArgumentFiller, { words, used, emptyPlaces }: WordPool, context: MatchContext): boolean {
+  const place = ['guest', 'node'].find((kind) => emptyPlaces.has(kind))
+  const mayBeName = (word: Word): boolean => (word.thing ? word.thing.kind === 'number' : isUnknown(word))
+  const [only, second] = words.filter((word) => !used.has(word) && mayBeName(word))
+  if (place === undefined || !only || second || !/^[\w.-]+$/.test(only.text)) return false
+
+  const before = words[words.indexOf(only) - 1]
+  const isSaidToBeOne = before !== undefined && kindTerms[place]!.includes(before.term) && before.term !== 'server'
+  const looksLikeOne = place === 'guest' && (/\d/.test(only.text) || !context.areNamesKnown)
+  if (!isSaidToBeOne && !looksLikeOne) return false
+
+  if (isSaidToBeOne) used.add(before)
+  filler.fillPlace(place, only)
+  return true
+}
+
+function chooseEntry({ entry }: Pattern, { guest }: WordPool, { sentence, catalogue }: MatchContext): Entry {
+  const isContainer = guest ? guest.kind === 'lxc' : sentence.words.some(({ term }) => term === 'container')
+  const forContainers = isContainer && entry.group === 'vm' ? catalogue.get(entry.path.replace('vm', 'ct')) : undefined
+  return forContainers?.file === entry.file ? forContainers : entry
+}
+
+type UnscoredMatch = Omit<Match, 'score'>
+
+/** The words that neither the phrase nor its arguments account for. */
+export function leftOver({ keywords, used }: UnscoredMatch, { words }: Sentence): Word[] {
+  const kinds = [...used].flatMap((word) => (keywords.includes(word) ? [] : (kindTerms[word.thing?.kind ?? ''] ?? [])))
+  const accounted = new Set([...kinds, ...keywords.map(({ term }) => term)])
+  const values = [...used].map(({ thing }) => thing?.value)
+
+  const isRepeated = ({ term, thing }: Word): boolean =>
+    term === 'value' ? values.includes(thing?.value) : accounted.has(term)
+  return words.filter((word) => !used.has(word) && !isRepeated(word))
+}
+
+function scoreCoverage(match: UnscoredMatch, { sentence, index }: MatchContext): number {
+  const related = index.termsOf(match.pattern.entry)
+
+  let leftWeight = 0
+  for (const word of leftOver(match, sentence)) {
+    const isRelated = related.has(word.term) && !isUnknown(word)
+    leftWeight +=
+      weightWhenLeft(word) * (match.asides.has(word) ? factors.aside : 1) * (isRelated ? factors.relatedWord : 1)
+  }
+
+  const usedWeight = [...match.used].reduce((sum, word) => sum + weightWhenUsed(word), 0)
+  return usedWeight / (usedWeight + leftWeight)
+}
+
+function scoreCompleteness(match: UnscoredMatch, { isHowTo }: Sentence): number {
+  const { entry, values, used, keywords, hasGuessedName, emptyPlaces } = match
+  let factor = hasGuessedName ? factors.guessedName : 1
+
+  // A question about how to do something names no guest.
+  for (const place of emptyPlaces) {
+    const placeFactor = place === 'guest' ? factors.emptyGuestPlace : factors.emptyPlace
+    factor *= isHowTo ? placeFactor ** 0.1 : placeFactor
+  }
+
+  const isRead = entry.command.risk === 'reads' && !entry.command.phrases?.isChange
+  if (isRead && isHowTo) factor *= factors.readAsHowTo
+  const isIncomplete = emptyPlaces.length > 0 || listMissingArguments({ values }, entry.command).length > 0
+  if (isRead && isIncomplete) factor *= factors.incompleteRead
+
+  const isWordAsStorage = (word: Word): boolean =>
+    word.thing?.kind === 'storage' && word.term !== 'value' && !keywords.includes(word)
+  return [...used].some(isWordAsStorage) ? factor * factors.wordAsStorage : factor
+}

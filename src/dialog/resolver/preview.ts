@@ -1,0 +1,83 @@
+/** Finds out what a line would do, without doing it. */
+import type { Answer } from '../../core/command.ts'
+import { Refused } from '../../core/errors.ts'
+import { readResources } from '../../core/guests/find.ts'
+import type { Locale } from '../../core/language.ts'
+import type { Order } from '../../core/order.ts'
+import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import { planOrder } from '../../orders/planning.ts'
+import { readOrder } from '../../orders/read-order.ts'
+import { limitToPools, locateOrder, requesterRights } from '../../orders/rights.ts'
+import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
+import type { Reading } from './interpret.ts'
+import type { Inventory } from './things.ts'
+
+/** An inexact line, and where it was typed. */
+export interface Asking {
+  said: TypedLine
+  locale: Locale
+  /** The `cluster:NAME` of the line, with a space before it; empty if it has none. */
+  clusterArgument: string
+  services: DispatchServices
+}
+
+/** Reads an exact line as if the person had typed it, with their role and in their cluster. @throws Refused */
+export const orderOf = (line: string, { said, locale, clusterArgument, services }: Asking): Promise<Order> =>
+  readOrder({ ...said, text: line + clusterArgument }, locale, services)
+
+const inventoryTimeoutMs = 2000
+
+/** The names that the person could list themselves. Undefined without a role, and while the cluster does not answer. */
+export async function readInventory(asking: Asking): Promise<Inventory | undefined> {
+  const { services } = asking
+  try {
+    const order = await orderOf('vm list', asking)
+    const { pools } = await requesterRights(order, services)
+    const proxmox = limitToPools(services.clusters.get(order.cluster), pools)
+    return await readResources(proxmox, AbortSignal.timeout(inventoryTimeoutMs))
+  } catch {
+    // Many lines need no name, and the command of any other reports the cause itself.
+    return undefined
+  }
+}
+
+export type Preview = { reading: Reading } & (
+  | { kind: 'answer'; order: Order; answer: Answer }
+  /** `title` says what a click does. */
+  | { kind: 'ready' | 'form'; order: Order; title: string }
+  | { kind: 'refused'; error: Refused }
+)
+
+/** Plans a reading, so that no button is offered whose command would be refused. */
+export async function preview(reading: Reading, asking: Asking): Promise<Preview> {
+  const { services, locale } = asking
+  const { command } = reading.entry
+  const { summary } = command.text[locale.language]
+
+  try {
+    const order = await orderOf(reading.line, asking)
+    if (listMissingArguments(order, command).length > 0) return { reading, kind: 'form', order, title: summary }
+
+    convertArguments(order, command)
+    if (!isSafeToPlan(reading)) return { reading, kind: 'ready', order, title: summary }
+
+    const located = await locateOrder(order, services)
+    const plan = await planOrder(located, services)
+    if (plan.kind === 'answer') return { reading, kind: 'answer', order: located, answer: plan.answer }
+    if (plan.kind === 'run' && plan.obstacle) throw plan.obstacle
+    return { reading, kind: 'ready', order, title: plan.title }
+  } catch (thrown) {
+    const error = thrown instanceof Refused ? thrown : services.explain(thrown)
+    if (error instanceof Refused) return { reading, kind: 'refused', error }
+    throw thrown
+  }
+}
+
+/**
+ * A plan only reads, with two exceptions. It may contact an address that the line names, and a command such as `language` or
+ * `learn next` does its work there.
+ */
+function isSafeToPlan({ entry: { command }, hasAddress }: Reading): boolean {
+  const actsWhilePlanning = command.risk === 'reads' && command.cluster === false
+  return !hasAddress && !actsWhilePlanning
+}

@@ -1,0 +1,217 @@
+/** Answers a line that is no exact command: a read at once, and a change with a button. See docs/develop/architecture.md. */
+
+import type { Answer } from '../../core/command.ts'
+import { Refused } from '../../core/errors.ts'
+import { fill, type Locale } from '../../core/language.ts'
+import { type Action, commandButton, type Message } from '../../core/message.ts'
+import { bestEffort } from '../../core/observed.ts'
+import type { Order } from '../../core/order.ts'
+import { redact } from '../../core/redact.ts'
+import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import { executeOrder, followPlan } from '../../orders/execute.ts'
+import { planOrder, withProgress } from '../../orders/planning.ts'
+import { tryReadLine } from '../../orders/read-order.ts'
+import { locateOrder } from '../../orders/rights.ts'
+import type { Entry } from '../../syntax/catalogue.ts'
+import { unwrapLine } from '../../syntax/pasted.ts'
+import { buttonOf, type Offer, offerCard, withButtons, withExactLine } from './cards.ts'
+import { type Interpretation, interpret, type Reading } from './interpret.ts'
+import { type Asking, orderOf, type Preview, preview, readInventory } from './preview.ts'
+import { resolverTexts } from './texts.ts'
+
+export type Resolution =
+  | { kind: 'answered' }
+  /** The card has buttons for these commands, which mean the guests of this cluster. */
+  | { kind: 'offer'; message: Message; cluster: string | undefined }
+  /** The line was understood as `line`, which failed. */
+  | { kind: 'failed'; line: string; error: unknown }
+  | Unresolved
+
+/** The refusal of the typed line stands, with these changes to its card. */
+export interface Unresolved {
+  kind: 'unresolved'
+  says?: string
+  remark?: string
+  buttons?: Action[]
+}
+
+/** A longer line is taken for a sentence, and not for a command with a wrong name. */
+const mostWordsOfCommand = 2
+
+/** Refusals that may only mean that the line is a sentence, such as `why is web down` or `resumen de anoche`. */
+const misreadPattern = /^(?:unknown-(?:command|guest|node)|left-over|bad-(?:argument|brief-time)|open-quote)/
+
+export const mayBeSentence = (error: unknown): error is Refused =>
+  error instanceof Refused && misreadPattern.test(error.code)
+
+const explainPattern = /(?:^|\s)(?:(?:--|—|–)expl(?:ain|icar)|expl(?:ain|icar)[:=](?:true|yes|s[ií]))[.,]?(?=\s|$)/i
+const clusterPattern = /(?:^|\s)(?:--|—|–)?cl[uú]ster[:=](\w[\w.+-]*)|(?:^|\s)(?:--|—|–)cl[uú]ster\s+(\w[\w.+-]*)/i
+
+/** `vm list prod` is not read as `vm list`: a typed command keeps its refusal unless nearly all of the words fit. */
+const leastScoreForTypedCommand = 0.8
+
+/** @param refusal why the line could not be taken as it was typed */
+export async function resolveLine(
+  said: TypedLine,
+  locale: Locale,
+  refusal: Refused,
+  services: DispatchServices,
+): Promise<Resolution> {
+  const typed = unwrapLine(said.text).replace(/^\/(?=\S)/, '')
+  const [, pairedCluster, optionCluster] = clusterPattern.exec(typed) ?? []
+  const cluster = pairedCluster ?? optionCluster
+  const asking = { said, locale, services, clusterArgument: cluster === undefined ? '' : ` cluster:${cluster}` }
+
+  const sentence = typed.replace(explainPattern, ' ').replace(clusterPattern, ' ')
+  const teamNames = services.access.people.map(({ name }) => name)
+  const interpretation = interpret(sentence, services.catalogue, await readInventory(asking), teamNames)
+  const typedCommand = tryReadLine(said.text, services.catalogue)?.entry
+  const readings = selectReadings(interpretation, typedCommand, refusal)
+
+  const [first] = readings
+  if (!first) return typedCommand ? { kind: 'unresolved' } : explainUnresolved(interpretation, asking)
+
+  try {
+    const isSure = interpretation.verdict === 'sure'
+    // Explaining changes nothing, except for the commands that do their work while they plan.
+    const isExplained = explainPattern.test(typed) && !first.entry.command.phrases?.isChange
+    if (isSure && first.isChange && isExplained) return await explain(first, asking)
+    if (isSure && !first.isChange) return await answerRead(first, readings.slice(1), asking)
+
+    const previews = await Promise.all(readings.map((reading) => preview(reading, asking)))
+    return await offer(previews, interpretation, asking)
+  } catch (error) {
+    // The typed command knows best what is wrong with its own arguments.
+    if (first.entry === typedCommand && mayBeSentence(error)) return { kind: 'unresolved' }
+    return { kind: 'failed', line: first.line + asking.clusterArgument, error }
+  }
+}
+
+/** The readings that may be shown in place of the refusal. */
+function selectReadings(
+  { verdict, readings, hasUnknownWords }: Interpretation,
+  typedCommand: Entry | undefined,
+  refusal: Refused,
+): Reading[] {
+  // A line is stored with its button, so one with a secret is not offered.
+  const harmless = readings.filter(({ line }) => redact(line) === line)
+  const [first] = harmless
+  if (verdict === 'refrain' || !first) return []
+  if (!typedCommand) return harmless
+
+  // `vm start wbe` is an exact command with a wrong name, and its refusal names the closest ones. `vm start pve1` is not.
+  const isAboutName = /^unknown-(?:guest|node)/.test(refusal.code) && refusal.others.length === 0
+  if (isAboutName && hasUnknownWords) return []
+
+  // Neither is a wrong value dropped from an exact change.
+  if (refusal.code.startsWith('bad-') && first.isChange && first.entry.file === typedCommand.file) return []
+
+  const dropsWords =
+    first.line === typedCommand.path && first.line !== 'hello' && first.score < leastScoreForTypedCommand
+  return verdict === 'sure' && !dropsWords ? harmless : []
+}
+
+async function explain({ line }: Reading, asking: Asking): Promise<Resolution> {
+  const order = await orderOf(`${line} --explain`, asking)
+  await executeOrder(order, asking.services)
+  return { kind: 'answered' }
+}
+
+async function answerRead(reading: Reading, others: readonly Reading[], asking: Asking): Promise<Resolution> {
+  const { services } = asking
+  const order = await locateOrder(await orderOf(reading.line, asking), services)
+
+  const [plan, offers] = await withProgress(order, services, () =>
+    Promise.all([planOrder(order, services), previewOthers(others, asking)]),
+  )
+
+  // `language` stores the person's own choice.
+  if (plan.kind !== 'answer') {
+    await followPlan({ order, plan }, services)
+    return { kind: 'answered' }
+  }
+
+  // Nobody needs to learn the command for a greeting.
+  const isSmallTalk = reading.entry.path === 'hello'
+  return show(order, isSmallTalk ? plan.answer : withExactLine(plan.answer, order.line, offers, order.language), asking)
+}
+
+/** The answer is shown also if the other readings cannot be checked. */
+async function previewOthers(readings: readonly Reading[], asking: Asking): Promise<Offer[]> {
+  const previews = await Promise.all(
+    readings.map((reading) => bestEffort(preview(reading, asking), 'only an offer is lost')),
+  )
+  return previews.filter(isOffer)
+}
+
+const isOffer = (one: Preview | undefined): one is Offer => one !== undefined && one.kind !== 'refused'
+
+async function show(order: Order, answer: Answer, { services }: Asking): Promise<Resolution> {
+  await followPlan({ order, plan: { kind: 'answer', answer } }, services)
+  return { kind: 'answered' }
+}
+
+async function offer(
+  previews: readonly Preview[],
+  interpretation: Interpretation,
+  asking: Asking,
+): Promise<Resolution> {
+  const [first] = previews
+  const isSure = interpretation.verdict === 'sure'
+  const offers = previews.filter(isOffer)
+
+  // Another command is no answer to somebody whose own request cannot be met.
+  if (isSure && first?.kind === 'refused') throw first.error
+  // Some commands that can change something only list it when they get no arguments.
+  if (isSure && first?.kind === 'answer') {
+    return show(
+      first.order,
+      withExactLine(first.answer, first.order.line, offers.slice(1), first.order.language),
+      asking,
+    )
+  }
+
+  if (offers.length === 0) return explainUnresolved(interpretation, asking)
+  const message = offerCard(offers, asking.clusterArgument, asking.locale.language)
+  return { kind: 'offer', message, cluster: offers.find(({ order }) => order.cluster !== '')?.order.cluster }
+}
+
+/** An unknown line during an outage is most likely about it. */
+async function explainUnresolved({ verdict, readings }: Interpretation, asking: Asking): Promise<Resolution> {
+  const texts = resolverTexts[asking.locale.language]
+  const buttons = verdict === 'refrain' ? (await previewOthers(readings.slice(0, 1), asking)).map(buttonOf) : []
+  const resolution: Unresolved = { kind: 'unresolved', buttons }
+
+  // "Unknown command: dont" would be no answer to a sentence.
+  const wordCount = unwrapLine(asking.said.text).split(/\s+/).length
+  if (verdict === 'refrain') resolution.says = texts.noRequest
+  else if (wordCount > mostWordsOfCommand) resolution.says = texts.noCommand
+
+  const [id, title] = await readOpenIncident(asking)
+  if (id !== undefined && title !== undefined) {
+    resolution.remark = fill(texts.openIncident, { title })
+    buttons.push(commandButton(`incident show ${id}`, texts.showIncident))
+  }
+
+  return resolution
+}
+
+/** The first row of `incident list`, which begins with the ID and the title. Empty if the person may see none. */
+async function readOpenIncident(asking: Asking): Promise<string[]> {
+  try {
+    const plan = await planOrder(await orderOf('incident list', asking), asking.services)
+    return (plan.kind === 'answer' && plan.answer.table?.rows[0]) || []
+  } catch {
+    return []
+  }
+}
+
+/** A group alone is answered with its help. What the word may mean besides, such as `storage list`, gets a button there. */
+export async function answerGroup(order: Order, said: TypedLine, services: DispatchServices): Promise<void> {
+  const asking = { said, locale: { language: order.language, tz: order.tz }, services, clusterArgument: '' }
+  const { readings } = interpret(unwrapLine(said.text), services.catalogue)
+  const others = readings.filter(({ entry, isChange }) => entry.path !== 'help' && !isChange)
+
+  const [plan, offers] = await Promise.all([planOrder(order, services), previewOthers(others, asking)])
+  if (plan.kind === 'answer') await show(order, withButtons(plan.answer, offers), asking)
+}

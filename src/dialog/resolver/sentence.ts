@@ -1,0 +1,117 @@
+/** Finds out what kind of sentence a line is, so that only a request can lead to a change. */
+
+import type { Language } from '../../core/language.ts'
+import { plain } from '../../core/plain.ts'
+import { isGrammar, type Lexicon } from './lexicon.ts'
+import { labelQuantities } from './quantities.ts'
+import type { Inventory } from './things.ts'
+import { isUnknown, readWords, type Word } from './words.ts'
+
+export interface Sentence {
+  text: string
+  words: readonly Word[]
+  /** It asks how something is done. */
+  isHowTo: boolean
+  /** Its negations and conditions. Their reach is hard to tell, so they count for the whole sentence. */
+  doubts: readonly Word[]
+  /** The words that stand where a request can be: in no statement, and in no question. */
+  requested: ReadonlySet<Word>
+}
+
+const questionTerms = ['what', 'whatis', 'howmany', 'where', 'when', 'who', 'why']
+
+export function readSentence(
+  text: string,
+  lexicon: Lexicon,
+  inventory: Inventory,
+  teamNames: readonly string[] = [],
+): Sentence {
+  const words = readWords(text, lexicon, inventory)
+  labelNodeNumbers(words, inventory)
+  labelQuantities(words)
+  labelColleagues(words, teamNames)
+
+  const opening = words.find(({ term }) => !['filler', 'hello', 'please', 'and', 'need', 'subject'].includes(term))
+  for (const word of words) {
+    // Inside a sentence, the Spanish "como" means "as".
+    if (word.term === 'howto' && word !== opening && !word.text.includes(' ')) word.term = 'called'
+  }
+
+  const isTopic = (word: Word): boolean => word !== opening && !isGrammar(word.term)
+  const asksForHelpWith = opening?.term === 'help' && words.some(isTopic)
+  if (asksForHelpWith) opening.term = 'howto'
+  if (opening?.term === 'howto' && !words.some(isTopic)) opening.term = 'help'
+
+  return {
+    text,
+    words,
+    isHowTo: words.some(({ term }) => term === 'howto'),
+    doubts: words.filter(({ term }) => term === 'not' || term === 'if'),
+    requested: findRequested(words),
+  }
+}
+
+/** "node 2" is the only node whose name ends with that number. */
+function labelNodeNumbers(words: readonly Word[], { nodes }: Inventory): void {
+  for (const [index, word] of words.entries()) {
+    if (word.thing?.kind !== 'number' || words[index - 1]?.term !== 'node') continue
+
+    const [only, second] = nodes.filter(({ name }) => Number(/\d{1,9}$/.exec(name)?.[0]) === Number(word.thing?.value))
+    if (only && !second) word.thing = { kind: 'node', value: only.name }
+  }
+}
+
+/** A colleague's name is no typo. It stays an unknown word, so that "restart web for ana" may leave it out. */
+function labelColleagues(words: Word[], teamNames: readonly string[]): void {
+  const names = new Set(teamNames.map(plain))
+
+  for (const [index, word] of words.entries()) {
+    if (!isUnknown(word) || !names.has(plain(word.text))) continue
+
+    const { text, clause, endIndex } = word
+    words[index] = { text, clause, endIndex, term: 'unknown', thing: { kind: 'person', value: text } }
+  }
+}
+
+type Stance = 'opening' | 'order' | 'request' | 'statement' | 'question'
+
+function findRequested(words: readonly Word[]): Set<Word> {
+  const requested = new Set<Word>()
+  let stance: Stance = 'opening'
+
+  for (const [index, word] of words.entries()) {
+    if (word.clause !== words[index - 1]?.clause) stance = 'opening'
+    stance = stance === 'opening' && beginsWish(word, words[index + 1]) ? 'request' : nextStance(stance, word)
+
+    // "web needs restarting" and "quiero que reinicie web" are requests, although their verbs are no imperatives.
+    const hasFormOfOrder = word.form !== 'past' && (word.form !== 'present' || stance === 'request')
+    if (hasFormOfOrder && stance !== 'statement' && stance !== 'question') requested.add(word)
+  }
+
+  return requested
+}
+
+/** "Que web arranque sola" is a wish, and no question. */
+const beginsWish = ({ text }: Word, next: Word | undefined): boolean =>
+  text.toLowerCase() === 'que' && next?.term === 'value' && next.thing?.kind === 'guest'
+
+function nextStance(stance: Stance, { term, form }: Word): Stance {
+  if (stance === 'question') return stance
+  if (term === 'please' || term === 'need') return 'request'
+  if (stance === 'order' || stance === 'request') return stance
+
+  if (questionTerms.includes(term)) return 'question'
+  if (term === 'be' || term === 'past') return stance === 'opening' ? 'question' : 'statement'
+  if (term === 'subject') return 'statement'
+  return form === 'imperative' && stance === 'opening' ? 'order' : stance
+}
+
+/** The language with more words in the sentence. Undefined if no word belongs to only one, as in `restart web`. */
+export function detectSentenceLanguage({ words }: Sentence): Language | undefined {
+  const countOf = (language: Language): number =>
+    words.filter((word) => word.language === language && !word.thing && !word.isCorrected).length
+
+  const lead = countOf('es') - countOf('en')
+  if (lead === 0) return words.find(({ isCorrected }) => isCorrected)?.language
+  return lead > 0 ? 'es' : 'en'
+}

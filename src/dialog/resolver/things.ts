@@ -1,0 +1,202 @@
+/** Recognizes the values in a sentence: the names of the cluster, sizes, times and IDs. */
+import { editDistance } from '../../core/closest-matches.ts'
+import { parseDurationMs } from '../../core/values/duration.ts'
+import { parseSize } from '../../core/values/size.ts'
+import { normalizeTimes, weekdays } from '../../core/values/times.ts'
+
+export type ThingKind =
+  | 'guest'
+  | 'template'
+  | 'node'
+  | 'storage'
+  | 'iso'
+  | 'url'
+  | 'address'
+  /** An operating system, such as `debian`. */
+  | 'system'
+  /** A size of which the sentence does not say what it measures. */
+  | 'size'
+  | 'memory'
+  | 'disk'
+  | 'cores'
+  | 'number'
+  | 'duration'
+  | 'time'
+  | 'device'
+  | 'osd'
+  | 'job'
+  | 'incident'
+  | 'person'
+  /** `key:value`, as in an exact line. */
+  | 'pair'
+
+export interface NamedGuest {
+  vmid: number
+  name: string
+  kind: 'qemu' | 'lxc'
+  node: string
+  template: boolean
+  maxMemory: number
+  cpus: number
+}
+
+export interface Thing {
+  kind: ThingKind
+  /** As it stands in an exact line. */
+  value: string
+  guest?: NamedGuest
+}
+
+/** What a person may see of a cluster. */
+export interface Inventory {
+  guests: readonly NamedGuest[]
+  nodes: readonly { name: string }[]
+  storages: readonly { storage: string }[]
+}
+
+/**
+ * The guest, node or storage with this name. A line has few words, so searching the lists is faster than indexing them.
+ * @param word in lower case
+ */
+export function findNamed(word: string, { guests, nodes, storages }: Inventory): Thing | undefined {
+  const isCalled = (name: string): boolean => name.length === word.length && name.toLowerCase() === word
+
+  const node = nodes.find(({ name }) => isCalled(name))
+  if (node) return { kind: 'node', value: node.name }
+
+  const number = Number(word)
+  const guest = guests.find(({ name, vmid }) => vmid === number || isCalled(name))
+  if (guest) return guestThing(guest, isCalled(guest.name) ? guest.name : word)
+
+  const storage = storages.find((one) => isCalled(one.storage))
+  return storage && { kind: 'storage', value: storage.storage }
+}
+
+const guestThing = (guest: NamedGuest, value: string): Thing => ({
+  kind: guest.template ? 'template' : 'guest',
+  value,
+  guest,
+})
+
+/** In a shorter name, only swapped letters count as a slip: `file` is a word, not a mistyped `files`. */
+const shortestNameWithAnySlip = 5
+
+/** The only guest or node whose name is one slip away. Digits must be right, because `web1` and `web2` are different guests. */
+export function findMistypedName(word: string, inventory: Inventory): Thing | undefined {
+  const digitsOf = (text: string): string => text.replace(/\D/g, '')
+  const sorted = (text: string): string => [...text].sort().join('')
+
+  const digits = digitsOf(word)
+
+  const isOneSlipAway = ({ name }: { name: string }): boolean => {
+    if (Math.abs(name.length - word.length) > 1) return false
+
+    // One slip leaves the start or the end of a name as it is, which rules out most of 10,000 names quickly.
+    const known = name.toLowerCase()
+    const isSimilar = known[1] === word[1] || known.at(-1) === word.at(-1) || word.length === 3
+    if (known[0] !== word[0] || !isSimilar || digitsOf(known) !== digits) return false
+
+    return editDistance(known, word) === 1 && (word.length >= shortestNameWithAnySlip || sorted(known) === sorted(word))
+  }
+
+  const [only, second] = [...inventory.nodes.filter(isOneSlipAway), ...inventory.guests.filter(isOneSlipAway)]
+  return only && !second ? findNamed(only.name.toLowerCase(), inventory) : undefined
+}
+
+const shapes: readonly (readonly [ThingKind, RegExp])[] = [
+  ['url', /^https?:\/\/\S+$/i],
+  ['iso', /^\S+\.iso$/i],
+  ['address', /^\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5})?$/],
+  ['osd', /^osd\.\d+$/i],
+  ['device', /^(?:(?:scsi|virtio|sata|ide|net|unused|mp|usb|hostpci)\d+|rootfs)$/i],
+  ['job', /^j-[\w-]+$/i],
+  ['incident', /^i-[a-z\d]+$/i],
+  ['person', /^(?:<@[^\s>]+>|@[\w.-]+)$/],
+  ['system', /^(?:debian|ubuntu|alpine|almalinux|rocky|fedora|centos|windows)$/i],
+  ['pair', /^\p{L}[\p{L}\d-]*[:=]\S/u],
+]
+
+/** A value that is recognized by its shape alone. */
+export function findByShape(text: string): Thing | undefined {
+  const [kind] = shapes.find(([, shape]) => shape.test(text)) ?? []
+  return kind && { kind, value: text }
+}
+
+const wordsByNumber = {
+  '0.5': ['half', 'media'],
+  '1': ['a', 'an', 'one', 'un', 'una'],
+  '2': ['two', 'dos'],
+  '3': ['three', 'tres'],
+  '4': ['four', 'cuatro'],
+  '6': ['six', 'seis'],
+  '8': ['eight', 'ocho'],
+  '10': ['ten', 'diez'],
+}
+
+/** Alone, these are articles. */
+const articles = ['a', 'an', 'one', 'half', 'un', 'una', 'media']
+
+/**
+ * The size, duration, time or number at the start of these words, and how many words it has.
+ * @param words in lower case and without accents
+ */
+export function findQuantity(words: readonly string[]): { thing: Thing; length: number } | undefined {
+  const hour = findFullHour(words)
+  if (hour) return hour
+
+  const [first = '', second = ''] = words
+  const [amount = first] = Object.entries(wordsByNumber).find(([, spellings]) => spellings.includes(first)) ?? []
+  // In "a second disk", the second word is no unit.
+  const withUnit =
+    !/^se[cg]/.test(second) && /^\+?[\d.,]+$/.test(amount) && /^[a-z]+$/.test(second)
+      ? measure(`${amount} ${second}`)
+      : undefined
+  if (withUnit) return { thing: withUnit, length: 2 }
+
+  const alone = articles.includes(first) ? undefined : measure(amount)
+  return alone && { thing: alone, length: 1 }
+}
+
+/** "at 3", "a las 7" and "desde las 8" are times of day. With "am" or "pm" behind it, the number is read as any other with a unit. */
+function findFullHour(words: readonly string[]): { thing: Thing; length: number } | undefined {
+  const [expression, hour] =
+    /^(?:at|(?:a|desde) las?) ([01]?\d|2[0-3])(?! [ap]m\b|\S)/.exec(words.slice(0, 4).join(' ')) ?? []
+  if (expression === undefined) return undefined
+  return { thing: { kind: 'time', value: normalizeTimes(`${hour}:00`) }, length: expression.split(' ').length }
+}
+
+/** Weekdays and noon. Other words skip the many patterns for times. */
+const timeWordStart = /^(?:mon|tue|wed|thu|fri|sat|sun|noon|lun|mar|mie|jue|vie|sab|dom|medio)/
+
+function measure(text: string): Thing | undefined {
+  if (/^\d{1,9}$/.test(text)) return { kind: 'number', value: text }
+
+  const cores = /^(\d{1,3})(?:v?cpus?|cores?|c)$/.exec(text)
+  if (cores) return { kind: 'cores', value: cores[1]! }
+
+  // `30m` is a time in a sentence, and `512m` a size.
+  const isMinutes = /^\d{1,2} ?m$/.test(text)
+  const bytes = isMinutes || !/[a-z]$/.test(text) ? undefined : parseSize(text.replace(/^\+/, ''), 'G')
+  if (bytes !== undefined) return { kind: 'size', value: (text.startsWith('+') ? '+' : '') + writeSize(bytes) }
+
+  const durationMs = parseDurationMs(text)
+  if (durationMs !== undefined) return { kind: 'duration', value: writeDuration(durationMs) }
+
+  if (!/\d/.test(text) && !timeWordStart.test(text)) return undefined
+
+  const time = normalizeTimes(text)
+  return /^\d\d:\d\d$/.test(time) || weekdays.includes(time) ? { kind: 'time', value: time } : undefined
+}
+
+/** `8G`, in the largest unit that needs no fraction. */
+export function writeSize(bytes: number): string {
+  const megabytes = Math.round(bytes / 1024 ** 2)
+  if (megabytes % 1024 ** 2 === 0 && megabytes > 0) return `${megabytes / 1024 ** 2}T`
+  return megabytes % 1024 === 0 ? `${megabytes / 1024}G` : `${megabytes}M`
+}
+
+function writeDuration(durationMs: number): string {
+  const minutes = Math.round(durationMs / 60_000)
+  if (minutes % 1440 === 0) return `${minutes / 1440}d`
+  return minutes % 60 === 0 ? `${minutes / 60}h` : `${minutes}m`
+}

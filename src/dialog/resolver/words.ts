@@ -1,0 +1,192 @@
+/** Splits a sentence into words, and finds what each of them means. */
+
+import { plain } from '../../core/plain.ts'
+import { cleanName } from '../../syntax/pasted.ts'
+import type { Lexicon, Meaning } from './lexicon.ts'
+import { findByShape, findMistypedName, findNamed, findQuantity, type Inventory, type Thing } from './things.ts'
+
+/**
+ * A word or an expression of a sentence. Its term is `unknown` if it has no meaning, and `value` if it is only a thing. A guest
+ * that is called `backup` has a term and a thing.
+ */
+export interface Word extends Meaning {
+  /** As it was typed, without punctuation. */
+  text: string
+  thing?: Thing
+  /** Its term or its thing was found by correcting a typo, so it may be something else. */
+  isCorrected?: true
+  /** Punctuation and words such as "because" begin the next clause. */
+  clause: number
+  /** Where the rest of the sentence begins, in characters. */
+  endIndex: number
+}
+
+/** A corrected word may be no typo at all, but a name that the cluster does not have yet. */
+export const isUnknown = ({ term, isCorrected }: Word): boolean => term === 'unknown' || isCorrected === true
+
+interface Piece {
+  text: string
+  /** In lower case, without accents and apostrophes. */
+  key: string
+  endsClause: boolean
+  endIndex: number
+}
+
+/** A longer text is no request. The limit also bounds the time that a line takes. */
+const maxWords = 60
+const maxWordLength = 300
+/** Correcting is slow, and a line with more unknown words is about something else. */
+const maxCorrectedWords = 8
+const maxExpressionWords = 5
+/** In "turn the web vm off", three words stand between the verb and its particle. */
+const maxParticleGap = 3
+
+const closingPunctuation = "?!.,;:…)`'”’»"
+
+const matchPieces = (sentence: string): RegExpExecArray[] => [...sentence.matchAll(/[^\s"]{0,300}"[^"]*"|\S+/g)]
+
+export function isTooLong(sentence: string): boolean {
+  const pieces = sentence.split(/\s+/).filter(Boolean)
+  return pieces.length > maxWords || pieces.some(({ length }) => length > maxWordLength)
+}
+
+export function readWords(sentence: string, lexicon: Lexicon, inventory: Inventory): Word[] {
+  const unread = splitIntoPieces(sentence).flatMap((piece) => splitJoinedCommand(piece, lexicon, inventory))
+  const words: Word[] = []
+  let clause = 0
+
+  while (unread.length > 0) {
+    const { length, ...read } = readNext(unread, lexicon, inventory)
+    const mayBeTypo = read.term === 'unknown' && words.filter(isUnknown).length < maxCorrectedWords
+    const found = mayBeTypo ? correctTypo(unread[0]!.key, lexicon, inventory) : read
+
+    const pieces = unread.splice(0, length)
+    const last = pieces.at(-1)!
+
+    // After a name, the Spanish "que" gives a reason. At the start, "para" is the order to stop and no preposition.
+    if (last.key === 'que' && length === 1 && words.at(-1)?.term === 'value') found.term = 'because'
+    // At the start, "porque" is "por qué" without its space.
+    if (last.key === 'porque' && words.length === 0) found.term = 'why'
+    if (last.key === 'para' && words.length === 0) Object.assign(found, lexicon.find('parar'))
+
+    if (found.term === 'because') clause += 1
+    words.push({ ...found, text: pieces.map(({ text }) => text).join(' '), clause, endIndex: last.endIndex })
+    if (last.endsClause) clause += 1
+  }
+
+  return words
+}
+
+function splitIntoPieces(sentence: string): Piece[] {
+  return matchPieces(sentence).flatMap(({ 0: typed, index }) => {
+    const clean = cleanName(typed).replace(/^[¿¡(`'“‘«]+/, '')
+    const bareLength = clean.split('').findLastIndex((character) => !closingPunctuation.includes(character)) + 1
+    const bare = clean.slice(0, bareLength)
+    const punctuation = clean.slice(bareLength)
+
+    const text = bare.replace(/^"(.*)"$/s, '$1')
+    const piece = { text, key: plain(text).replace(/['’]/g, ''), endIndex: index + typed.length }
+    return /[\p{L}\d&]/u.test(text) ? { ...piece, endsClause: /[?!.,;:…]/.test(punctuation) } : []
+  })
+}
+
+/** Puts back the space that is missing in `vmlist`. */
+function splitJoinedCommand(piece: Piece, lexicon: Lexicon, inventory: Inventory): Piece[] {
+  const [, group, verb] = /^(vm|ct|node|ha|ceph|job|task)([a-z]{3,})$/.exec(piece.key) ?? []
+  if (group === undefined || verb === undefined || !lexicon.find(verb)) return [piece]
+  if (lexicon.find(piece.key) || findName(piece, inventory)) return [piece]
+
+  return [
+    { ...piece, text: group, key: group, endsClause: false },
+    { ...piece, text: verb, key: verb },
+  ]
+}
+
+type Found = Omit<Word, 'text' | 'clause' | 'endIndex'> & { length: number }
+
+/** Reads the word or expression that begins with the first unread piece. A verb's particle is taken out of `unread`, wherever it stands. */
+function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): Found {
+  const clauseEnd = unread.findIndex(({ endsClause }) => endsClause)
+  const keys = unread.slice(0, clauseEnd === -1 ? undefined : clauseEnd + 1).map(({ key }) => key)
+  const first = unread[0]!
+
+  const named = findName(first, inventory)
+  const quantity = findQuantity(keys)
+  if (quantity && (!named || quantity.length > 1)) return { term: 'value', ...quantity }
+
+  for (let length = Math.min(maxExpressionWords, keys.length); length > 1; length--) {
+    const [verb, ...rest] = keys.slice(0, length)
+    const meaning = lexicon.find([verb, ...rest].join(' ')) ?? lexicon.find([verb, '…', ...rest].join(' '))
+    if (meaning) return { ...meaning, length }
+  }
+
+  const separable = named ? undefined : takeParticle(unread, keys, lexicon)
+  if (separable) return { ...separable, length: 1 }
+
+  const option = readOption(unread, inventory)
+  if (option) return option
+
+  return { ...readSingle(first, named, lexicon), length: 1 }
+}
+
+/** Also finds `vm:100`, `vm/web`, `#100` and "web's". */
+function findName({ text }: Piece, inventory: Inventory): Thing | undefined {
+  const name = text.toLowerCase().replace(/^(?:(?:vm|ct|node|pod|deployment)[:/]|#)|['’]s$/g, '')
+  const vmid = /^vm(\d+)$/.exec(name)?.[1]
+  return findNamed(name, inventory) ?? (vmid === undefined ? undefined : findNamed(vmid, inventory))
+}
+
+/** Before a name, "on" and "off" are prepositions: "switch the bridge on pve1". */
+const isPreposition = (word: string | undefined, next: string | undefined, lexicon: Lexicon): boolean =>
+  (word === 'on' || word === 'off') && next !== undefined && lexicon.find(next) === undefined
+
+/** Reads "turn web off" as "turn off web". */
+function takeParticle(unread: Piece[], keys: readonly string[], lexicon: Lexicon): Meaning | undefined {
+  for (let index = 2; index <= maxParticleGap + 1 && index < keys.length; index++) {
+    for (const length of [2, 1]) {
+      const meaning = lexicon.find([keys[0], '…', ...keys.slice(index, index + length)].join(' '))
+      if (!meaning || isPreposition(keys[index + length - 1], keys[index + length], lexicon)) continue
+
+      const particle = unread.splice(index, length).at(-1)!
+      unread[index - 1]!.endsClause = particle.endsClause
+      return meaning
+    }
+  }
+  return undefined
+}
+
+/** Reads `--memory 4096` as `memory:4096`. An option without a value is a word like any other. */
+function readOption([first, second]: readonly Piece[], inventory: Inventory): Found | undefined {
+  const [, key, attached] = /^--?([a-z][\w-]+)(?:=(.+))?$/i.exec(first?.text ?? '') ?? []
+  if (key === undefined) return undefined
+  if (attached !== undefined) return { term: 'value', thing: { kind: 'pair', value: `${key}:${attached}` }, length: 1 }
+
+  const isTarget =
+    second !== undefined && findName(second, inventory)?.guest !== undefined && !/^\d+$/.test(second.text)
+  if (second === undefined || second.text.startsWith('-') || isTarget) return undefined
+  return { term: 'value', thing: { kind: 'pair', value: `${key}:${second.text}` }, length: 2 }
+}
+
+function readSingle(piece: Piece, named: Thing | undefined, lexicon: Lexicon): Omit<Found, 'length'> {
+  const isOption = piece.key.startsWith('-')
+  const meaning = lexicon.find(piece.key.replace(/^-+/, ''))
+  // `--online` and `-a` say how, not what.
+  if (isOption) return { term: meaning?.term === 'force' ? 'force' : 'filler' }
+
+  // A name with a digit or a hyphen, such as `local-lvm`, is not meant as a word.
+  if (named && /[\d-]/.test(piece.key)) return { term: 'value', thing: named }
+  if (named) return { term: 'value', ...meaning, thing: named }
+
+  const shaped = findByShape(piece.text)
+  if (shaped) return { term: 'value', thing: shaped }
+  return meaning ?? { term: 'unknown' }
+}
+
+/** Finds the name or the word that is one typo away, if there is one. */
+function correctTypo(key: string, lexicon: Lexicon, inventory: Inventory): Omit<Found, 'length'> {
+  const mistypedName = findMistypedName(key, inventory)
+  if (mistypedName) return { term: 'value', thing: mistypedName, isCorrected: true }
+
+  const corrected = lexicon.correct(key) ?? (key.endsWith('s') ? lexicon.correct(key.slice(0, -1)) : undefined)
+  return corrected ? { ...corrected, isCorrected: true } : { term: 'unknown' }
+}

@@ -1,0 +1,20 @@
+import type { Speaker } from '../core/direct-messages.ts'
+import type { Order } from '../core/order.ts'
+
+/** Where a line was typed. */
+export interface Conversation extends Speaker {
+  /** The card in whose thread it was typed. */
+  thread?: string | undefined
+}
+
+/** What core needs to know about the alerts that people answer. */
+export interface Alerts {
+  /** The cluster of the alert in whose thread somebody writes. Undefined anywhere else. */
+  clusterOfThread(conversation: Conversation): Promise<string | undefined>
+  /** The id of that alert's incident. */
+  incidentOfThread(conversation: Conversation): Promise<string | undefined>
+  /** The clusters with an unresolved incident about which this account has got a direct message. */
+  clustersAlerting(speaker: Speaker): Promise<string[]>
+  /** Shows a change that is asked for in a direct message in the thread of the incident, where it follows the order's card. */
+  traceChange(order: Order): Promise<void>
+}

@@ -1,0 +1,235 @@
+/** Asks people to agree to a plan: the requester confirms it, and others approve it. */
+
+import { CardStage } from '../core/cards/outbox.ts'
+import { approvalClasses, type ChangePlan } from '../core/command.ts'
+import { fill } from '../core/language.ts'
+import type { Action, Message, Target } from '../core/message.ts'
+import { bestEffort } from '../core/observed.ts'
+import type { Order, PendingOrder } from '../core/order.ts'
+import type { Words } from '../core/ports.ts'
+import { moment } from '../core/time.ts'
+import { describeCountdown, startCountdown } from './countdown.ts'
+import type { DispatchServices } from './events.ts'
+import { type ApprovalCard, notifyApprovers } from './notify.ts'
+import { askOnCard, planFields, showChange, waitingFor } from './order-card.ts'
+import { planHash, planOrder } from './planning.ts'
+import { describeRequest } from './request.ts'
+import { placeOf } from './rights.ts'
+import { dueFields } from './schedule.ts'
+
+/**
+ * An order that needs an approval is shown in all channels of its cluster. The key of such a copy is the key of the
+ * requester's card, `~`, and a hash.
+ */
+export const originalCard = (card: string): string => card.split('~')[0]!
+
+const minutesToDecide = ({ decideWithinMs }: DispatchServices): number => Math.round(decideWithinMs / 60_000)
+
+interface ConfirmOptions {
+  /** The form or the question that this one replaces. */
+  after?: PendingOrder | undefined
+  /** The plan is no longer the one that people were asked about. */
+  isChanged?: boolean
+  /** For a question that nobody is waiting for: why it is asked, and until when it stays open (milliseconds). */
+  question?: { text: string; expiresAt: number }
+}
+
+/** Asks the requester to confirm a plan. */
+export async function askToConfirm(
+  order: Order,
+  plan: ChangePlan,
+  services: DispatchServices,
+  { after, isChanged = false, question }: ConfirmOptions = {},
+): Promise<void> {
+  const words = services.words[order.language]
+  const { actions, say } = words
+  const hash = planHash(order, plan, services)
+  const pending = { ...waitingFor('confirm', order, services, after), plan: hash }
+  if (question) pending.expiresAt = question.expiresAt
+
+  const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
+  const isDangerous = classes.some((approvalClass) => approvalClass !== 'endangers')
+
+  const asker = describeRequest(order).by
+  const hasCountdown = services.countdowns?.paths.includes(order.path) && approvalsNeeded(order, plan, services) === 0
+  const usualText = hasCountdown
+    ? describeCountdown(pending)
+    : fill(say.confirmText, { asker, minutes: minutesToDecide(services) })
+  const text = question?.text ?? usualText
+  const message: Message = {
+    title: plan.title,
+    state: 'waiting',
+    text: isChanged ? `${say.changedText}\n${text}` : text,
+    fields: [...dueFields(order), ...planFields(plan, words)],
+    actions: [
+      { id: 'confirm', label: actions.confirm, style: isDangerous ? 'danger' : 'primary', plan: hash },
+      { id: 'cancel', label: actions.cancel },
+    ],
+  }
+
+  await askOnCard(pending, message, services)
+  if (hasCountdown) await startCountdown(pending, services)
+}
+
+/** How many people besides the requester must approve: of several classes the strictest counts. */
+export function approvalsNeeded({ path }: Order, plan: ChangePlan, { approvals, catalogue }: DispatchServices): number {
+  const classes = approvalClasses(catalogue.commandAt(path), plan)
+  return Math.max(0, ...classes.map((approvalClass) => approvals(approvalClass)))
+}
+
+/** Who could approve, as the configuration names them: people and groups that hold the role in one of the channels. */
+export function possibleApprovers(order: Order, services: DispatchServices): string[] {
+  const { role } = services.catalogue.commandAt(order.path)
+  const channels = [order.target, ...otherChannels(order, services)]
+  const approvers = channels.flatMap((channel) =>
+    services.access.whoMay(role, placeOf(order, channel), order.requester),
+  )
+  return [...new Set(approvers)]
+}
+
+/** The names of the possible approvers, as cards show them. */
+export const nameApprovers = (order: Order, services: DispatchServices): string[] =>
+  possibleApprovers(order, services).map((approver) => services.access.nameOf(approver))
+
+/** Where the configuration allows it, a requester whom nobody could approve confirms a second time after a wait. */
+export const mayDecideAlone = (order: Order, services: DispatchServices): boolean =>
+  services.soloMs !== undefined && possibleApprovers(order, services).length === 0
+
+const otherChannels = ({ cluster, target }: Order, { channels }: DispatchServices): Target[] =>
+  channels.posts(cluster).filter((channel) => channel !== target)
+
+/** Asks for the missing approvals, or asks the requester to confirm a second time if nobody else could approve. */
+export async function askForApproval(
+  pending: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+): Promise<void> {
+  const { order, solo } = pending
+  const { actions } = services.words[order.language]
+  const cancel = { id: 'cancel', label: actions.cancel } as const
+  const question = approvalQuestion(pending, order, plan, services)
+
+  if (solo) {
+    const confirm = agreeButton('confirm', actions.confirm, pending)
+    await showChange(order, { ...question, actions: [confirm, cancel] }, CardStage.waiting, services)
+    return
+  }
+
+  await showChange(order, { ...question, actions: [...question.actions, cancel] }, CardStage.waiting, services)
+
+  const cards: ApprovalCard[] = [{ order, title: plan.title }]
+  for (const copy of listCopies(pending, services)) {
+    const translated = await planInLanguageOf(copy, order, plan, services)
+    await showChange(copy, approvalQuestion(pending, copy, translated, services), CardStage.waiting, services)
+    cards.push({ order: copy, title: translated.title })
+  }
+
+  await notifyApprovers(cards, planHash(order, plan, services), services)
+}
+
+/** The button carries the hash of its plan, so that a click on an old card cannot agree to a new plan. */
+function agreeButton(id: 'confirm' | 'approve', label: string, { plan }: PendingOrder): Action {
+  const button: Action = { id, label, style: 'danger' }
+  if (plan !== undefined) button.plan = plan
+  return button
+}
+
+/** @param shown the order itself, or its copy for another channel */
+function approvalQuestion(pending: PendingOrder, shown: Order, plan: ChangePlan, services: DispatchServices) {
+  const words = services.words[shown.language]
+  const { actions } = words
+
+  return {
+    title: plan.title,
+    state: 'waiting',
+    text: approvalText(pending, shown, plan, services),
+    fields: [...dueFields(shown), ...planFields(plan, words)],
+    actions: [agreeButton('approve', actions.approve, pending), { id: 'reject', label: actions.reject }],
+  } satisfies Message
+}
+
+function approvalText(
+  { order, solo, approvedBy }: PendingOrder,
+  shown: Order,
+  plan: ChangePlan,
+  services: DispatchServices,
+): string {
+  const { say } = services.words[shown.language]
+  const asker = describeRequest(order).by
+  const minutes = minutesToDecide(services)
+  if (solo) return fill(say.soloText, { asker, time: moment(solo.from, shown), minutes })
+
+  const count = approvalsNeeded(order, plan, services) - approvedBy.length
+  const who = [...new Set(nameApprovers(order, services))].join(', ') || say.none
+  const { role } = services.catalogue.commandAt(order.path)
+  return fill(say.approveText, { asker, count, role, who, minutes })
+}
+
+/**
+ * The order as it is shown in the cluster's other channels, in each channel's language. The key depends on the plan: when
+ * the plan changes, people get a new card, and the old one stays as it was closed.
+ */
+export function listCopies({ order, plan }: PendingOrder, services: DispatchServices): Order[] {
+  const { thread: _thread, ...withoutThread } = order
+  return otherChannels(order, services).map((target) => ({
+    ...withoutThread,
+    card: `${order.card}~${services.hash([target, plan])}`,
+    target,
+    language: services.channels.languageOf(target) ?? order.language,
+  }))
+}
+
+/** Plans again in the language of a copy. If the cluster has changed meanwhile, the first plan is shown untranslated. */
+async function planInLanguageOf(
+  { language }: Order,
+  order: Order,
+  plan: ChangePlan,
+  services: DispatchServices,
+): Promise<ChangePlan> {
+  if (language === order.language) return plan
+
+  const translated = await bestEffort(
+    planOrder({ ...order, language }, services),
+    'the same plan is shown untranslated',
+    plan,
+  )
+  const isSame =
+    translated.kind !== 'answer' && planHash(order, translated, services) === planHash(order, plan, services)
+  return isSame ? translated : plan
+}
+
+/** Replaces the question in the other channels by what was decided. */
+export async function closeCopies(
+  pending: PendingOrder,
+  services: DispatchServices,
+  messageIn: (words: Words) => Message,
+): Promise<void> {
+  const hasCopies = pending.kind === 'approve' && !pending.solo
+  if (!hasCopies) return
+
+  for (const copy of listCopies(pending, services)) {
+    await showChange(copy, messageIn(services.words[copy.language]), CardStage.decided, services)
+  }
+}
+
+/** Announces in all channels that the requester may confirm a second time. Returns from when on, in milliseconds. */
+export async function announceSolo(
+  { order, version }: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+): Promise<number> {
+  const { soloMs = 0, now, channels, hash, outbox } = services
+  const from = now() + soloMs
+  const request = describeRequest(order)
+
+  for (const target of [order.target, ...otherChannels(order, services)]) {
+    const language = channels.languageOf(target) ?? order.language
+    const time = moment(from, { language, tz: order.tz })
+    const text = fill(services.words[language].say.soloAnnounced, { asker: request.by, time })
+    const message: Message = { title: plan.title, state: 'warning', text, request }
+    const key = `solo-${hash([order.card, version, target])}`
+    await outbox.put({ key, target, message, language, order: CardStage.final })
+  }
+
+  return from
+}

@@ -1,0 +1,94 @@
+/** Checks who may press the buttons of an order that waits. */
+import { Refused } from '../core/errors.ts'
+import type { Language } from '../core/language.ts'
+import type { ActionId } from '../core/message.ts'
+import type { Order, PendingOrder } from '../core/order.ts'
+import { holds, type Identity, type Role } from '../core/roles.ts'
+import { nameApprovers } from './approvals.ts'
+import type { Click, DispatchServices } from './events.ts'
+import { placeIgnoringPools, requireRole, rightsFor, roleNow } from './rights.ts'
+
+type Decider = 'requester' | 'requester or admin' | 'anybody' | 'anybody else'
+
+/** The buttons of an order that waits, and who may press each; all of them must hold the command's role as well. */
+const buttons: Record<PendingOrder['kind'], Partial<Record<ActionId, Decider>>> = {
+  form: { 'form.submit': 'requester', 'form.cancel': 'requester or admin' },
+  confirm: { confirm: 'requester', cancel: 'requester or admin' },
+  // `confirm` is for a requester who must confirm twice, and for a first confirmation that is delivered again.
+  approve: { approve: 'anybody else', reject: 'anybody', cancel: 'requester or admin', confirm: 'requester' },
+}
+
+/** @throws Refused unless the card has this button and this person may press it */
+export async function checkDecider(
+  click: Click,
+  pending: PendingOrder,
+  language: Language,
+  services: DispatchServices,
+): Promise<void> {
+  const { access, catalogue } = services
+  const { order, kind } = pending
+  const isRequester = access.samePerson(click.identity, order.requester)
+
+  // Other people see this button only on a card that was confirmed just now.
+  const isOldButton = kind === 'approve' && click.action === 'confirm' && !isRequester
+  const decider = buttons[kind][click.action]
+  if (decider === undefined || isOldButton) throw new Refused('not-a-decision')
+
+  const role = await findClickersRole(click, pending, services)
+  const isOpenToOthers = decider.startsWith('anybody') || (decider === 'requester or admin' && role === 'admin')
+  if (!isRequester && !isOpenToOthers) {
+    throw new Refused('not-yours', { who: access.nameOf(order.requester), line: order.line })
+  }
+
+  const { role: needs } = catalogue.commandAt(order.path)
+  const place = placeIgnoringPools(order, click.target)
+  requireRole(role, { command: order.path, needs, identity: click.identity, place, language }, services)
+
+  if (decider === 'anybody else') requireAnotherPerson(click.identity, order, services)
+}
+
+/** @throws Refused unless the approver is certainly not the requester */
+function requireAnotherPerson(approver: Identity, order: Order, services: DispatchServices): void {
+  const { access, catalogue, words } = services
+
+  if (access.samePerson(approver, order.requester)) {
+    const who = nameApprovers(order, services).join(', ') || words[order.language].say.none
+    throw new Refused('own-approval', { role: catalogue.commandAt(order.path).role, who })
+  }
+
+  if (!access.areTwoPeople(approver, order.requester)) {
+    const unnamed = [approver, order.requester].filter((identity) => access.person(identity) === undefined)
+    throw new Refused('perhaps-one-person', { accounts: unnamed.join(', '), first: unnamed[0]! })
+  }
+}
+
+async function findClickersRole(
+  { identity, target }: Click,
+  { kind, order }: PendingOrder,
+  { access, catalogue, clusters }: DispatchServices,
+): Promise<Role | undefined> {
+  const command = catalogue.commandAt(order.path)
+  const place = placeIgnoringPools(order, target)
+
+  // A form does not say yet where it will act, so any pool of the requester is enough until it is submitted.
+  const isOwnForm = kind === 'form' && access.samePerson(identity, order.requester)
+  if (isOwnForm) return (await rightsFor(access, command, identity, place)).role
+
+  return roleNow({ identity, needs: command.role, place, within: order.within }, access, clusters)
+}
+
+/** Lists the earlier approvers who still hold the role, and who have not turned out to be the requester. */
+export async function validApprovals(
+  { order, approvedBy, approvedIn }: PendingOrder,
+  { access, catalogue, clusters }: DispatchServices,
+): Promise<Identity[]> {
+  const { role: needs } = catalogue.commandAt(order.path)
+  const valid: Identity[] = []
+
+  for (const identity of approvedBy) {
+    const place = placeIgnoringPools(order, approvedIn?.[identity] ?? order.target)
+    const role = await roleNow({ identity, needs, place, within: order.within }, access, clusters)
+    if (holds(role, needs) && access.areTwoPeople(identity, order.requester)) valid.push(identity)
+  }
+  return valid
+}

@@ -1,0 +1,269 @@
+/** Takes the clicks on an order that waits: its form, its confirmation and its approvals. */
+
+import { CardStage } from '../core/cards/outbox.ts'
+import type { ChangePlan } from '../core/command.ts'
+import { Refused, refuseAll } from '../core/errors.ts'
+import { fill, type Language } from '../core/language.ts'
+import type { Message } from '../core/message.ts'
+import { type Decision, jobIdOf, type Order, type PendingOrder } from '../core/order.ts'
+import type { Words } from '../core/ports.ts'
+import type { Access, Identity } from '../core/roles.ts'
+import { moment } from '../core/time.ts'
+import { argumentFaults } from '../syntax/parse.ts'
+import { isAgreedPlan } from './agreed-plan.ts'
+import {
+  announceSolo,
+  approvalsNeeded,
+  askForApproval,
+  askToConfirm,
+  closeCopies,
+  mayDecideAlone,
+  possibleApprovers,
+} from './approvals.ts'
+import { checkDecider, validApprovals } from './deciders.ts'
+import type { Click, DispatchServices } from './events.ts'
+import { actNow, followPlan, startJob } from './execute.ts'
+import { formCard } from './form.ts'
+import { type Agreement, shortTitle, showChange, showOnCard } from './order-card.ts'
+import { checkWaitingOrder } from './order-guests.ts'
+import { auditOrder, planForReaders, planOrder } from './planning.ts'
+import { describeRequest, formatFormLine } from './request.ts'
+import { locateOrder, requireRequesterRole } from './rights.ts'
+
+/**
+ * Takes a click on an order that waits. Of several clicks at once the first counts.
+ * @param language of the person who clicked
+ * @throws Refused
+ */
+export async function decide(
+  click: Click,
+  stored: PendingOrder,
+  language: Language,
+  services: DispatchServices,
+): Promise<void> {
+  // A form that opened as a dialog was stored without the name, and so was an order of an earlier release.
+  const order = { requesterName: services.access.nameOf(stored.order.requester), ...stored.order }
+  const pending = { ...stored, order }
+
+  if (!services.catalogue.get(pending.order.path)) throw new Refused('nothing-waits')
+  if (pending.expiresAt < services.now()) return expire(pending, services)
+  await checkDecider(click, pending, language, services)
+
+  const { action } = click
+  if (action === 'cancel' || action === 'form.cancel' || action === 'reject') return drop(click, pending, services)
+  if (action === 'form.submit') return submitForm(click, pending, services)
+  await confirmOrApprove(click, pending, services)
+}
+
+async function expire(pending: PendingOrder, services: DispatchServices): Promise<never> {
+  const { order } = pending
+  if (await services.pendingOrders.remove(pending)) {
+    await auditOrder('expired', order, services)
+    const title = shortTitle(describeRequest(order).line)
+    await closeCards(pending, services, ({ say }) => ({ title, state: 'warning', text: say.expiredText }))
+  }
+
+  throw new Refused('expired', { line: order.line })
+}
+
+/** Ends an order that was cancelled or rejected. Nothing is done, and all its cards say so. */
+async function drop(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
+  const { order } = pending
+  const isFirstClick = await services.pendingOrders.remove(pending, toDecision(click, services))
+  if (!isFirstClick) throw new Refused('nothing-waits')
+
+  const isRejected = click.action === 'reject'
+  await auditOrder(isRejected ? 'rejected' : 'dropped', order, services, { ...clickedBy(click), job: jobIdOf(order) })
+
+  const who = services.access.nameOf(click.identity)
+  await closeCards(pending, services, ({ say }) => ({
+    title: fill(isRejected ? say.rejectedTitle : say.droppedTitle, { title: shortTitle(describeRequest(order).line) }),
+    state: 'warning',
+    text: fill(isRejected ? say.rejectedText : say.droppedText, { who }),
+  }))
+}
+
+/** Goes on with the values of a form. Wrong ones are shown at their fields, and the form can be sent again. */
+async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
+  const sent = Object.entries({ ...pending.order.values, ...click.values }).filter(([, value]) => value.trim() !== '')
+  const filled = { ...pending.order, values: Object.fromEntries(sent) }
+
+  const faults = argumentFaults(filled, services.catalogue.commandAt(filled.path))
+  if (faults.length > 0) {
+    await showOnCard(filled, await formCard(filled, services, { faults }), CardStage.waiting, services)
+    refuseAll(faults)
+  }
+
+  const order = await locateOrder({ ...filled, formLine: formatFormLine(filled) }, services)
+  await followPlan(await planForReaders(order, services), services, pending)
+
+  // The form is removed last, so that a click that is delivered again after a crash finds it. A confirmation has replaced it already.
+  await services.pendingOrders.remove(pending, toDecision(click, services))
+}
+
+/** Plans once more: people decide about the plan on the card, and only that one is carried out. */
+async function confirmOrApprove(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
+  if (click.plan !== undefined && click.plan !== asked.plan) throw new Refused('old-plan')
+
+  // An approval does not replace the requester's own role.
+  await requireRequesterRole(asked.order, services)
+
+  const order = await locateOrder(await checkWaitingOrder(asked.order, services), services)
+  const pending = { ...asked, order }
+  const plan = await planOrder(order, services)
+  if (plan.kind === 'answer') {
+    await services.pendingOrders.remove(pending)
+    return closeCards(pending, services, () => ({ state: 'info', ...plan.answer }))
+  }
+
+  if (!isAgreedPlan(plan, pending.plan, order, services)) {
+    await closeCopies(pending, services, (words) => ({
+      title: titleForReaders(plan, order, words, services),
+      state: 'warning',
+      text: words.say.changedText,
+    }))
+    return askToConfirm(order, plan, services, { after: pending, isChanged: true })
+  }
+
+  if (click.countdown) return endCountdown(pending, plan, services)
+  if (click.action === 'approve') return approve(click, pending, plan, services)
+  if (pending.kind === 'confirm') return confirm(click, pending, plan, services)
+  await confirmAgain(click, pending, plan, services)
+}
+
+/** Nobody has confirmed, so neither the card nor the audit trail says so. */
+async function endCountdown(pending: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<void> {
+  const { order } = pending
+  // The configuration may have changed with a restart.
+  if (approvalsNeeded(order, plan, services) > 0) return askToConfirm(order, plan, services, { after: pending })
+
+  if (plan.kind === 'run') await startJob(order, plan, services)
+  else await actNow(order, plan, services)
+  await services.pendingOrders.remove(pending)
+}
+
+async function confirm(
+  click: Click,
+  pending: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+): Promise<void> {
+  const { order } = pending
+  await auditOrder('confirmed', order, services, { ...clickedBy(click), changePlan: plan, approvals: [] })
+  if (approvalsNeeded(order, plan, services) === 0) return carryOut(click, pending, plan, services)
+
+  const next: PendingOrder = { ...pending, kind: 'approve', version: pending.version + 1 }
+  if (mayDecideAlone(order, services)) {
+    next.solo = { from: await announceSolo(pending, plan, services), event: click.event }
+  }
+  next.expiresAt = (next.solo?.from ?? services.now()) + services.decideWithinMs
+
+  await waitForApproval(next, plan, services)
+}
+
+/** Takes the second confirmation of a requester who has nobody to ask. */
+async function confirmAgain(
+  click: Click,
+  pending: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+): Promise<void> {
+  const { order, solo } = pending
+
+  // If the first confirmation is delivered again, the card that asks for the approval may be missing.
+  const isFirstConfirmation = solo === undefined || solo.event === click.event
+  if (isFirstConfirmation) return askForApproval(pending, plan, services)
+
+  if (!mayDecideAlone(order, services)) {
+    throw new Refused('solo-no-more', { who: possibleApprovers(order, services).join(', '), line: order.line })
+  }
+  if (services.now() < solo.from) {
+    throw new Refused('solo-too-early', { time: moment(solo.from, order), line: order.line })
+  }
+
+  await auditOrder('confirmed', order, services, {
+    ...clickedBy(click),
+    changePlan: plan,
+    approvals: [],
+    result: 'alone',
+  })
+  await carryOut(click, pending, plan, services, { approvedBy: [], isAlone: true })
+}
+
+async function approve(
+  click: Click,
+  pending: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+): Promise<void> {
+  const { order } = pending
+  const approvedBy = onePerPerson(services.access, [...(await validApprovals(pending, services)), click.identity])
+  const approvedIn = { [click.identity]: click.target, ...pending.approvedIn }
+  await auditOrder('approved', order, services, { ...clickedBy(click), changePlan: plan, approvals: approvedBy })
+
+  if (approvedBy.length >= approvalsNeeded(order, plan, services)) {
+    return carryOut(click, pending, plan, services, { approvedBy, approvedIn })
+  }
+
+  // Somebody else has approved, so the requester can no longer decide alone.
+  const { solo: _solo, ...rest } = pending
+  const expiresAt = services.now() + services.decideWithinMs
+  const next = { ...rest, approvedBy, approvedIn, expiresAt, version: pending.version + 1 }
+  await waitForApproval(next, plan, services)
+}
+
+async function waitForApproval(next: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<void> {
+  if (!(await services.pendingOrders.save(next))) throw new Refused('nothing-waits')
+  await askForApproval(next, plan, services)
+}
+
+/** Starts the job, or makes the change at once, when everybody has agreed. */
+async function carryOut(
+  click: Click,
+  pending: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+  agreement: Agreement = { approvedBy: [] },
+): Promise<void> {
+  const { order } = pending
+  if (plan.kind === 'run') await startJob(order, plan, services, agreement)
+  else {
+    await auditOrder('ordered', order, services, { changePlan: plan, approvals: agreement.approvedBy })
+    await actNow(order, plan, services, agreement)
+  }
+
+  const who = agreement.approvedBy.map((identity) => services.access.nameOf(identity)).join(', ')
+  await closeCopies(pending, services, (words) => ({
+    title: titleForReaders(plan, order, words, services),
+    state: 'info',
+    text: fill(words.say.approvedBy, { who }),
+  }))
+
+  // The order is removed last. A click that is delivered again after a crash finds it and queues the same job id, which is one job.
+  await services.pendingOrders.remove(pending, toDecision(click, services))
+}
+
+/** Shows how it ended, on the requester's card and in the other channels. */
+async function closeCards(
+  pending: PendingOrder,
+  services: DispatchServices,
+  messageIn: (words: Words) => Message,
+): Promise<void> {
+  const { order } = pending
+  await showChange(order, messageIn(services.words[order.language]), CardStage.decided, services)
+  await closeCopies(pending, services, messageIn)
+}
+
+/** A plan has its title in one language only. In the other language the typed line stands for it. */
+function titleForReaders(plan: ChangePlan, order: Order, readersWords: Words, { words }: DispatchServices): string {
+  const isOrdersLanguage = readersWords === words[order.language]
+  return isOrdersLanguage ? plan.title : shortTitle(describeRequest(order).line)
+}
+
+const toDecision = ({ identity }: Click, { now }: DispatchServices): Decision => ({ by: identity, at: now() })
+
+const clickedBy = ({ identity, target, action }: Click) => ({ who: identity, target, action })
+
+/** Two accounts that may belong to one person are one approval. */
+const onePerPerson = (access: Access, identities: Identity[]): Identity[] =>
+  identities.filter((identity, i) => identities.slice(0, i).every((other) => access.areTwoPeople(other, identity)))

@@ -1,0 +1,113 @@
+/** Decides whether a scheduled job that is due runs as it was agreed, and asks its requester if it does not. */
+
+import { CardStage } from '../core/cards/outbox.ts'
+import type { RunPlan } from '../core/command.ts'
+import { Refused } from '../core/errors.ts'
+import { fill } from '../core/language.ts'
+import type { Order, OrderedJob } from '../core/order.ts'
+import { moment } from '../core/time.ts'
+import { hasSameEssentials, isAgreedPlan, listChangedEssentials } from './agreed-plan.ts'
+import { approvalsNeeded, askToConfirm, mayDecideAlone } from './approvals.ts'
+import type { DispatchServices } from './events.ts'
+import { notifyOfDueQuestion } from './notify.ts'
+import { planFields, showChange } from './order-card.ts'
+import { auditOrder, planOrder } from './planning.ts'
+import { describeRequest } from './request.ts'
+import { formatDueTime, isLate, maxLateMinutes } from './schedule.ts'
+import { scheduleTexts } from './schedule-texts.ts'
+
+/** A question from Friday night can still be answered on Monday. */
+const answerWithinMs = 72 * 3600_000
+
+export type DueJob = OrderedJob & { dueAtMs: number }
+
+export const hasDueTime = (job: OrderedJob): job is DueJob => job.dueAtMs !== undefined
+
+/** `lossy`: Redis may have lost data since the job was due, and with it the record of a run. */
+export type RunHistory = 'complete' | 'lossy'
+
+type Obstacle = keyof typeof scheduleTexts.en.obstacles
+
+/** Why people must decide again before this job runs. Undefined if they need not. */
+export function findObstacle(
+  job: DueJob,
+  plan: RunPlan,
+  history: RunHistory,
+  services: DispatchServices,
+): Obstacle | undefined {
+  if (isLate(job, services.now())) return history === 'lossy' ? 'late-after-loss' : 'late'
+
+  if (!hasSameEssentials(job, plan, services) && !isAgreedPlan(plan, job.plan, job, services)) return 'changed'
+
+  const lacksApprovals = approvalsNeeded(job, plan, services) > job.approvedBy.length
+  const isDecidedAlone = job.isConfirmed && mayDecideAlone(job, services)
+  return lacksApprovals && !isDecidedAlone ? 'approvals' : undefined
+}
+
+/**
+ * A new guest goes to the node with the most free memory, which changes by itself. This plans a job for the node that its card
+ * names. Undefined if the person chose the node, or if that node has a refusal or a new warning by now.
+ */
+export async function planOnAgreedNode(job: DueJob, services: DispatchServices): Promise<RunPlan | undefined> {
+  const { args } = services.catalogue.commandAt(job.path)
+  const createsGuest = services.catalogue.worker(job.worker)?.hasActed !== undefined
+  if (!createsGuest || !('node' in args.shape) || job.values.node !== undefined) return undefined
+
+  const plan = await planOrder({ ...job, values: { ...job.values, node: job.node } }, services).catch((error) => {
+    if (error instanceof Refused) return undefined
+    throw error
+  })
+  if (plan?.kind !== 'run') return undefined
+
+  const hasNewWarning = plan.warnings.some((warning) => !job.shows.some(({ value }) => value === warning))
+  return hasNewWarning ? undefined : plan
+}
+
+/** The question gets a card of its own, because nobody looks at one from days ago. */
+const questionCardOf = ({ card }: Order, { hash }: DispatchServices): string => `c-${hash([card, 'due'])}`
+
+/** Whether the job has asked before a crash. Then only the answer may run it, whatever the plan is by now. */
+export const hasAsked = async (job: DueJob, services: DispatchServices): Promise<boolean> =>
+  (await services.outbox.find(questionCardOf(job, services))) !== undefined
+
+/**
+ * Asks the requester whether to do now what was scheduled.
+ * @param order the job's order without its time
+ */
+export async function askWhenDue(
+  job: DueJob,
+  { order, plan, obstacle }: { order: Order; plan: RunPlan; obstacle: Obstacle },
+  services: DispatchServices,
+): Promise<void> {
+  const texts = scheduleTexts[job.language]
+  const nowMs = services.now()
+  const asked: Order = { ...order, card: questionCardOf(job, services), run: 0, askedAt: nowMs }
+  const expiresAt = nowMs + answerWithinMs
+
+  let reason = fill(texts.obstacles[obstacle], { time: formatDueTime(job.dueAtMs, job), minutes: maxLateMinutes })
+  const changes = obstacle === 'changed' ? listChanges(job, plan, services) : []
+  if (changes.length > 0) reason += ` ${fill(texts.changes, { changes: changes.join(', ') })}`
+  const offer = fill(texts.confirmNow, { asker: describeRequest(job).by, until: moment(expiresAt, job) })
+
+  await auditOrder('asked', asked, services, { changePlan: plan })
+  await askToConfirm(asked, plan, services, { question: { text: `${reason}\n${offer}`, expiresAt } })
+  await pointToQuestion(job, services)
+}
+
+/** What differs since the order: the essentials of the plan, or else the fields of its card. */
+function listChanges(job: DueJob, plan: RunPlan, services: DispatchServices): string[] {
+  const essentials = listChangedEssentials(job, plan, services)
+  if (essentials.length > 0) return essentials
+
+  const fields = planFields(plan, services.words[job.language])
+  const changed = fields.filter(({ name, value }) => !job.shows.some((old) => old.name === name && old.value === value))
+  return [...new Set(changed.map(({ name }) => name))]
+}
+
+/** Closes the card of the job, and notifies its requester of the question. */
+export async function pointToQuestion(job: DueJob, services: DispatchServices): Promise<void> {
+  const { notRunTitle, askedAgain } = scheduleTexts[job.language]
+  const title = fill(notRunTitle, { title: job.title })
+  await showChange(job, { title, state: 'warning', text: askedAgain, job: job.id }, CardStage.final, services)
+  await notifyOfDueQuestion({ ...job, card: questionCardOf(job, services) }, job.title, services.outbox)
+}

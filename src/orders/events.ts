@@ -1,0 +1,104 @@
+import type { AuditEntry, WriteAudit } from '../core/audit.ts'
+import type { Card, Outbox } from '../core/cards/outbox.ts'
+import type { ApprovalClass, ChangePlan } from '../core/command.ts'
+import type { Refused, Unavailable } from '../core/errors.ts'
+import type { Language, Locale } from '../core/language.ts'
+import type { ActionId, Target } from '../core/message.ts'
+import type { Enqueue, Order, PendingOrders } from '../core/order.ts'
+import type { ProxmoxPort } from '../core/ports.ts'
+import type { Identity } from '../core/roles.ts'
+import type { Services } from '../core/services.ts'
+import type { OwnWords } from '../syntax/refusal.ts'
+import type { Alerts } from './alerts.ts'
+
+/** Something a person typed. */
+export interface TypedLine {
+  /** The chat platform's id of the event. An event that is delivered again has the same one, so nothing is done twice. */
+  event: string
+  /** When it arrived, in milliseconds. Absent: now. */
+  at?: number
+  identity: Identity
+  target: Target
+  /** The card in whose thread it was typed. */
+  thread?: string
+  /** Set by earlier releases for a direct message in Discord, whose target did not show that. */
+  isDirect?: boolean
+  text: string
+  /** Language tags of this person on the platform (`es-EC`), the preferred one first. */
+  locales: string[]
+}
+
+/** A click on a button, or a form that was sent. */
+export interface Click {
+  event: string
+  /** When it arrived, in milliseconds. Absent: now. */
+  at?: number
+  identity: Identity
+  target: Target
+  card: string
+  action: ActionId
+  /** The `plan` of the button. */
+  plan?: string
+  values?: Record<string, string>
+  /** Nobody has clicked: the countdown of the question with this version has ended. */
+  countdown?: { version: number }
+  locales: string[]
+}
+
+/** What a click on a card does. */
+export interface CardClick {
+  /** The command that would do the same, for the answer when it is refused. */
+  line: string
+  /** It only reads, or orders a job, which runs once anyway. */
+  isRepeatable?: boolean
+  take(): Promise<void>
+}
+
+/** Finds what a click does, if the card belongs to the feature that provides this function. */
+export type CardClicks = (clicked: Click, asker: Locale, services: DispatchServices) => Promise<CardClick | undefined>
+
+/** What `Dispatch` needs: the services of commands, and the stores for cards, jobs and decisions. */
+export interface DispatchServices extends Services {
+  clusters: { names: readonly string[]; get(name: string): ProxmoxPort }
+  channels: {
+    clusterOf(target: Target): string | undefined
+    languageOf(target: Target): Language | undefined
+    /** The channels that take commands, if the configuration limits them. */
+    taken(): readonly Target[] | undefined
+    /** The channels for messages about this cluster. */
+    posts(cluster: string): readonly Target[]
+  }
+  /** Absent for the simulated cluster of a student, which has no other clusters and no channels. */
+  alerts?: Alerts
+  /** Asked in this order; the first that knows the card takes the click. */
+  cardClicks: readonly CardClicks[]
+  enqueue: Enqueue
+  audit: WriteAudit
+  outbox: Outbox & { find(key: string): Promise<Card | undefined> }
+  pendingOrders: PendingOrders
+  /**
+   * Makes a change that is no job, once for this card: not again after a crash, nor when somebody puts a handled event back
+   * into Redis.
+   * @param about the change, for the audit trail
+   */
+  once(about: Omit<AuditEntry, 'kind'> & { card: string }, change: () => Promise<void>): Promise<void>
+  /** Called for each change once it is agreed, before it is queued or made. The lab of a student keeps them for the course. */
+  observeChange?(order: Order, plan: ChangePlan): Promise<void>
+  /** How many other people must approve a command of this class. */
+  approvals(approvalClass: ApprovalClass): number
+  /** The commands whose confirmation is a countdown. Only the teachers of a class have any, so no real cluster changes by silence. */
+  countdowns?: { paths: readonly string[]; clickLater(click: Click, delayMs: number): Promise<void> }
+  /** A requester whom nobody could approve may confirm again after this time. Absent: never. */
+  soloMs?: number | undefined
+  /** Translates an error of a client, such as the one for Proxmox. An error that it does not know is a bug in Quorum. */
+  explain(error: unknown): Refused | Unavailable | undefined
+  /** Other words for the error, if its cluster does not answer because it was shut down. */
+  explainOutage(error: Refused | Unavailable, locale: Locale): Promise<OwnWords>
+  /** Logs a bug and returns the id to find it in the log. */
+  report(error: unknown, about: Record<string, unknown>): string
+  hash(value: unknown): string
+  now(): number
+  defaultTz: string
+  /** Milliseconds that a confirmation or approval stays open. */
+  decideWithinMs: number
+}

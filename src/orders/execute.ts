@@ -1,0 +1,206 @@
+import type { AuditEntry } from '../core/audit.ts'
+import { type Card, CardStage } from '../core/cards/outbox.ts'
+import { type ActPlan, approvalClasses, type ChangePlan, type Plan, type RunPlan } from '../core/command.ts'
+import { isDirectMessage } from '../core/direct-messages.ts'
+import { requireSameGuests } from '../core/guests/guest-identity.ts'
+import type { Locale } from '../core/language.ts'
+import type { Field, Message } from '../core/message.ts'
+import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from '../core/order.ts'
+import { convertArguments, listMissingArguments } from '../syntax/parse.ts'
+import { hashEssentials } from './agreed-plan.ts'
+import { askToConfirm } from './approvals.ts'
+import type { Click, DispatchServices } from './events.ts'
+import { askForArguments } from './form.ts'
+import { withLead } from './lead.ts'
+import { type Agreement, agreementField, explainedCard, planFields, showChange, showOnCard } from './order-card.ts'
+import { bindToSeenGuests, readPlannedGuests } from './order-guests.ts'
+import { auditOrder, planForReaders, planHash, readPlanClock, withProgress } from './planning.ts'
+import { readOrder } from './read-order.ts'
+import { locateOrder } from './rights.ts'
+import { describeQueuedJob, dueFields } from './schedule.ts'
+import { refuseUnseenApproval } from './unseen-approval.ts'
+
+/**
+ * Does what an order asks for, as far as that is possible now: opens a form if arguments are missing, else plans it and goes
+ * on with the plan.
+ * @throws Refused
+ */
+export async function executeOrder(order: Order, services: DispatchServices): Promise<void> {
+  const command = services.catalogue.commandAt(order.path)
+  const missingNames = listMissingArguments(order, command)
+  if (missingNames.length > 0) return askForArguments(order, missingNames, services)
+
+  // Converting the values refuses wrong ones before the cluster is read.
+  convertArguments(order, command)
+
+  const located = await locateOrder(order, services)
+  const planned = await withProgress(located, services, () => planForReaders(located, services))
+  await followPlan(planned, services)
+}
+
+/**
+ * Runs a line as if the person who clicked had typed it in the card's thread.
+ * @param seenAtSeconds for a line about guests: when the card saw them, on the cluster's clock
+ */
+export async function executeLine(
+  line: string,
+  { event, identity, target, card, locales }: Click,
+  locale: Locale,
+  services: DispatchServices,
+  seenAtSeconds?: number,
+): Promise<void> {
+  const typed = { event, identity, target, thread: card, text: `/pve ${line}`, locales }
+  const order = await readOrder(typed, locale, services)
+  if (seenAtSeconds === undefined) return executeOrder(order, services)
+
+  await executeOrder(await bindToSeenGuests(order, seenAtSeconds, services), services)
+}
+
+/**
+ * Answers, explains, asks for a confirmation, changes something at once, or starts the job.
+ * @param form the form that the order was filled in with, if it was
+ */
+export async function followPlan(
+  { order: planned, plan }: { order: Order; plan: Plan },
+  services: DispatchServices,
+  form?: PendingOrder,
+): Promise<void> {
+  // The name is looked up each time, because somebody else may go on with an order, such as an update that has stopped.
+  const order = { ...planned, requesterName: services.access.nameOf(planned.requester) }
+  if (plan.kind === 'answer') {
+    const { isPrivate, ...message } = plan.answer
+    const isForRequesterOnly = isPrivate && !isDirectMessage({ identity: order.requester, target: order.target })
+    const addressed = isForRequesterOnly ? { ...order, onlyTo: order.requester } : order
+    return showAnswer(addressed, await withLead({ state: 'info', ...message }, order, services), services, form)
+  }
+  if (order.explain)
+    return showAnswer(order, explainedCard(order, plan, services.words[order.language]), services, form)
+
+  if (form && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
+
+  const submission: Partial<AuditEntry> = form ? { action: 'form.submit' } : {}
+  await auditOrder('asked', order, services, { changePlan: plan, ...submission })
+  await services.alerts?.traceChange(order)
+
+  const needsConfirmation = approvalClasses(services.catalogue.commandAt(order.path), plan).length > 0
+  if (needsConfirmation) await requestConfirmation(order, plan, services, form)
+  else if (plan.kind === 'act') await actNow(order, plan, services)
+  else await startJob(order, plan, services)
+}
+
+async function showAnswer(
+  order: Order & Pick<Card, 'onlyTo'>,
+  message: Message,
+  services: DispatchServices,
+  form?: PendingOrder,
+): Promise<void> {
+  let stage: number = CardStage.waiting
+  if (form) stage = CardStage.decided
+  else if (message.state === 'running') stage = CardStage.interim
+
+  await showOnCard(order, message, stage, services)
+}
+
+async function requestConfirmation(
+  order: Order,
+  plan: ChangePlan,
+  services: DispatchServices,
+  form?: PendingOrder,
+): Promise<void> {
+  await askToConfirm(await withSeenGuests(order, plan, services), plan, services, { after: form })
+
+  const isPrivate = isDirectMessage({ identity: order.requester, target: order.target })
+  if (isPrivate) await refuseUnseenApproval(order.card, services)
+}
+
+/** People decide about the guests of this plan, whichever guests have their VMIDs by the time they click. */
+async function withSeenGuests(order: Order, plan: ChangePlan, services: DispatchServices): Promise<Order> {
+  if (plan.kind === 'act') return order
+
+  const planned = await readPlannedGuests(order, plan.job, services)
+  if (planned.vmids.length === 0) return order
+
+  const atSeconds = await services.clusters.get(order.cluster).nodeTime(plan.node)
+  return { ...order, seen: { ...planned, atSeconds } }
+}
+
+/**
+ * Makes a change that needs no job.
+ * @param agreement who confirmed or approved, if anybody was asked; the card shows it
+ */
+export async function actNow(
+  order: Order,
+  plan: ActPlan,
+  services: DispatchServices,
+  agreement?: Agreement,
+): Promise<void> {
+  const { card, requester: who, target, cluster, path, line } = order
+
+  await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
+    await services.observeChange?.(order, plan)
+    const message = { ...(await plan.act(order.card)) }
+    if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
+
+    await showChange(order, message, CardStage.decided, services)
+  })
+}
+
+/**
+ * Queues the job of a plan, and shows its card.
+ * @param agreement who confirmed or approved, if anybody was asked; the card shows it
+ */
+export async function startJob(
+  order: Order,
+  plan: RunPlan,
+  services: DispatchServices,
+  agreement?: Agreement,
+): Promise<void> {
+  const job = await prepareJob(order, plan, services, agreement)
+  await auditOrder('ordered', order, services, { changePlan: plan, approvals: job.approvedBy, job: job.id })
+  await services.observeChange?.(order, plan)
+
+  // The card comes first: after a crash in between, the chat sends the line again and the job is queued then. In the opposite
+  // order the card could be missing for good.
+  const card = describeQueuedJob(job, services.words[order.language], services.now())
+  await showChange(order, card, CardStage.queued, services)
+
+  await services.enqueue(job)
+}
+
+async function prepareJob(
+  order: Order,
+  plan: RunPlan,
+  services: DispatchServices,
+  agreement?: Agreement,
+): Promise<OrderedJob> {
+  // Proxmox dates its tasks by the node's clock, so the time of the order is converted to that clock.
+  const waitedSeconds = Math.max(0, services.now() - order.askedAt) / 1000
+  const nodeNowSeconds = await readPlanClock(order, plan, services)
+  const guests = await readPlannedGuests(order, plan.job, services)
+
+  const fields: Field[] = [...dueFields(order), ...planFields(plan, services.words[order.language])]
+  if (agreement) fields.push(agreementField(agreement, order, services))
+
+  const job: OrderedJob = {
+    ...order,
+    id: jobIdOf(order),
+    worker: services.catalogue.workerName(plan.job.worker),
+    payload: plan.job.payload,
+    plan: planHash(order, plan, services),
+    isConfirmed: agreement !== undefined,
+    isCumulative: plan.isCumulative,
+    approvedBy: agreement?.approvedBy ?? [],
+    title: plan.running ?? plan.title,
+    shows: fields,
+    node: plan.node,
+    since: nodeNowSeconds - waitedSeconds,
+    seen: { ...guests, atSeconds: nodeNowSeconds },
+  }
+  if (plan.role !== undefined) job.role = plan.role
+  if (agreement?.approvedIn !== undefined) job.approvedIn = agreement.approvedIn
+  if (order.dueAtMs === undefined) return job
+
+  // Nothing that happens before its time is the job's own work, and its title must not say that it runs.
+  const since = nodeNowSeconds + (order.dueAtMs - services.now()) / 1000
+  return { ...job, title: plan.title, askedAt: order.dueAtMs, since, essentials: hashEssentials(plan, services) }
+}

@@ -1,0 +1,177 @@
+import type { z } from 'zod'
+import type { Command } from '../core/command.ts'
+import { Refused } from '../core/errors.ts'
+import { findGuest } from '../core/guests/find.ts'
+import { fill, type Language } from '../core/language.ts'
+import type { FormField, Message } from '../core/message.ts'
+import { bestEffort } from '../core/observed.ts'
+import type { Order } from '../core/order.ts'
+import type { ProxmoxPort } from '../core/ports.ts'
+import { type ArgFacts, describeArg } from '../core/values/args.ts'
+import { type Choice, choices } from '../syntax/complete.ts'
+import { argumentFaults } from '../syntax/parse.ts'
+import { toMessageError } from '../syntax/refusal.ts'
+import { spellKey, spellOption } from '../syntax/spanish-arguments.ts'
+import { spellLine } from '../syntax/spell-line.ts'
+import type { DispatchServices } from './events.ts'
+import { askOnCard, waitingFor } from './order-card.ts'
+import { limitToPools, requesterRights } from './rights.ts'
+
+/** Asks for the missing arguments with a form on the card, filled with what was typed and the defaults. */
+export async function askForArguments(order: Order, missing: string[], services: DispatchServices): Promise<void> {
+  const text = describeMissing(order, missing, services)
+  const command = services.catalogue.commandAt(order.path)
+
+  // What is missing was not asked for yet, so it is no fault.
+  const faults = argumentFaults(order, command).filter(({ code }) => code !== 'missing-argument')
+
+  await askOnCard(waitingFor('form', order, services), await formCard(order, services, { text, faults }), services)
+}
+
+/** The title of a form, with the command in the reader's language. */
+export const formTitle = ({ path, language }: Order, { catalogue }: DispatchServices): string =>
+  spellLine(`/pve ${path}`, language, catalogue)
+
+/** The sentence above a form. */
+export function describeMissing(
+  { path, language }: Order,
+  names: readonly string[],
+  services: DispatchServices,
+): string {
+  const command = spellLine(path, language, services.catalogue)
+  const missing = names.map((name) => spellKey(name, language)).join(', ')
+  return fill(services.words[language].say.formText, { command, missing })
+}
+
+/** The card with the form of an order's command; each fault is shown at its field. */
+export async function formCard(
+  order: Order,
+  services: DispatchServices,
+  { text, faults }: { text?: string; faults: readonly Refused[] },
+): Promise<Message> {
+  const { path, cluster, language, values } = order
+  const command = services.catalogue.commandAt(path)
+  const words = services.words[language]
+  const { pools } = await requesterRights(order, services)
+  const proxmox = command.cluster === false ? undefined : limitToPools(services.clusters.get(cluster), pools)
+
+  const card: Message = {
+    title: formTitle(order, services),
+    state: 'waiting',
+    form: { id: order.card, fields: await buildFormFields(command, values, language, proxmox) },
+    actions: [
+      { id: 'form.submit', label: words.actions['form.submit'], style: 'primary' },
+      { id: 'form.cancel', label: words.actions['form.cancel'] },
+    ],
+  }
+  if (text !== undefined) card.text = text
+
+  const [first, ...others] = faults
+  if (first) {
+    const refusal = new Refused(first.code, first.values, { others })
+    card.error = toMessageError(words, command.text[language].refusals, refusal, { command: path })
+  }
+  return card
+}
+
+/** Slack refuses a longer option in a selection list. */
+const maxOptionLength = 75
+
+/** A list of this length is typed with completion, not scrolled through. */
+const longListLength = 100
+
+/** A form begins with this many fields, unless more are required or were typed. */
+const mainFieldCount = 5
+
+/**
+ * The fields for a command's arguments, with live lists where the cluster answers and defaults filled in. Required ones come
+ * first, advanced ones last.
+ */
+export async function buildFormFields(
+  command: Command,
+  given: Record<string, string>,
+  language: Language,
+  proxmox: ProxmoxPort | undefined,
+): Promise<FormField[]> {
+  const labels = command.text[language].args as Record<string, string>
+  const dependent = command.dependentArguments?.(given)
+  const shown = Object.entries(command.args.shape).filter(([name]) => !dependent?.hidden.includes(name))
+
+  const fields = await Promise.all(
+    shown.map(async ([name, schema]): Promise<FormField> => {
+      const facts = await narrowToGuest(describeArg(schema as z.ZodType), given.guest ?? given.source, proxmox)
+      const offered = await listOptions(facts, language, proxmox)
+      const field: FormField = {
+        name,
+        label: labels[name] ?? name,
+        type: chooseFieldType(facts, offered),
+        required: facts.required || dependent?.required.includes(name) === true,
+      }
+      if (offered.length > 0) field.options = offered.map(({ value, label }) => ({ value, label }))
+
+      const written = given[name] ?? facts.default
+      return written === undefined ? field : withValue(field, written, offered, facts)
+    }),
+  )
+
+  return arrangeFields(fields, command, given)
+}
+
+/** What was typed stays selected, also if the cluster lists it under another name or not at all. */
+function withValue(field: FormField, written: string, offered: readonly Choice[], facts: ArgFacts): FormField {
+  const value = offered.find(({ typed }) => typed === written)?.value ?? written
+  if (!field.options) return { ...field, value }
+
+  const hasFixedOptions = facts.options !== undefined
+  const isListed = offered.some((choice) => choice.value === value)
+  if (hasFixedOptions || isListed || value.length > maxOptionLength) return { ...field, value }
+
+  return { ...field, options: [{ value, label: value }, ...field.options], value }
+}
+
+/** A field with a fault is required or has a typed value, so it is never advanced. */
+function arrangeFields(fields: readonly FormField[], command: Command, given: Record<string, string>): FormField[] {
+  const preferred = command.mainArguments ?? command.positionals ?? []
+  const rankOf = ({ name, required }: FormField): number => {
+    if (required) return -1
+    return preferred.includes(name) ? preferred.indexOf(name) : preferred.length
+  }
+  const ordered = fields.toSorted((a, b) => rankOf(a) - rankOf(b))
+
+  const isMain = ({ name, required }: FormField, index: number): boolean =>
+    index < mainFieldCount || required || Object.hasOwn(given, name)
+  const advanced = ordered.filter((field, index) => !isMain(field, index))
+  return [...ordered.filter(isMain), ...advanced.map((field) => ({ ...field, isAdvanced: true }))]
+}
+
+/** Once the guest is known, a storage for its disks must take those of a VM, or those of a container. */
+async function narrowToGuest(
+  facts: ArgFacts,
+  typedGuest: string | undefined,
+  proxmox: ProxmoxPort | undefined,
+): Promise<ArgFacts> {
+  const isForAnyDisk = facts.content?.includes('images') && facts.content.includes('rootdir')
+  if (!isForAnyDisk || typedGuest === undefined || !proxmox) return facts
+
+  try {
+    const { kind } = findGuest((await proxmox.resources()).guests, typedGuest, proxmox.cluster)
+    return { ...facts, content: [kind === 'qemu' ? 'images' : 'rootdir'] }
+  } catch {
+    // The plan will say what is wrong with the guest or the cluster.
+    return facts
+  }
+}
+
+function chooseFieldType({ kind }: ArgFacts, offered: readonly Choice[]): FormField['type'] {
+  if (kind === 'boolean') return 'boolean'
+  if (offered.length > 0) return 'select'
+  return kind === 'integer' ? 'number' : 'text'
+}
+
+/** Lists the options of a selection field. A field without any is typed. */
+async function listOptions(facts: ArgFacts, language: Language, proxmox: ProxmoxPort | undefined): Promise<Choice[]> {
+  if (facts.kind === 'choice') return facts.options!.map((value) => ({ value, label: spellOption(value, language) }))
+
+  const offered = await bestEffort(choices(facts, proxmox), 'the value can still be typed', [])
+  return offered.length < longListLength ? offered : []
+}

@@ -1,0 +1,30 @@
+/** Clusters often have the same node names and VMIDs. With several, whatever people decide on or are woken by names its own. */
+import type { Plan } from '../core/command.ts'
+import type { Field } from '../core/message.ts'
+import type { Order } from '../core/order.ts'
+import type { Services } from '../core/services.ts'
+
+type Subject = Pick<Order, 'cluster' | 'language'>
+type Naming = Pick<Services, 'clusterNames' | 'words'>
+
+const needsName = (cluster: string, clusterNames: readonly string[]): boolean =>
+  cluster !== '' && clusterNames.length > 1
+
+/** A phone shows only the title of a notification: `test: Node pve3 offline`. */
+export const nameClusterInTitle = (title: string, cluster: string, clusterNames: readonly string[]): string =>
+  needsName(cluster, clusterNames) ? `${cluster}: ${title}` : title
+
+export function nameClusterInFields(
+  fields: readonly Field[],
+  { cluster, language }: Subject,
+  { clusterNames, words }: Naming,
+): Field[] {
+  const field = { name: words[language].labels.cluster, value: cluster }
+  const isNamed = fields.some(({ name, value }) => name === field.name && value === cluster)
+  return needsName(cluster, clusterNames) && !isNamed ? [field, ...fields] : [...fields]
+}
+
+export function nameClusterInPlan(plan: Plan, order: Subject, services: Naming): Plan {
+  if (plan.kind === 'answer' || !needsName(order.cluster, services.clusterNames)) return plan
+  return { ...plan, shows: nameClusterInFields(plan.shows, order, services) }
+}

@@ -1,0 +1,135 @@
+import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
+import type { ChangePlan } from '../core/command.ts'
+import { dateButtons } from '../core/guests/guest-identity.ts'
+import { fill, type Language } from '../core/language.ts'
+import type { Field, Message } from '../core/message.ts'
+import type { Approved, Order, PendingOrder } from '../core/order.ts'
+import type { Words } from '../core/ports.ts'
+import type { Services } from '../core/services.ts'
+import type { DispatchServices } from './events.ts'
+import { describeRequest } from './request.ts'
+import { dueFields } from './schedule.ts'
+
+/**
+ * Shows a message as the newest state of the order's card, unless the card has reached a later state already.
+ * @param stage one of `CardStage`
+ */
+export async function showOnCard(
+  order: Order & Pick<Card, 'onlyTo'>,
+  message: Message,
+  stage: number,
+  { outbox, clusters }: Pick<DispatchServices, 'outbox' | 'clusters'>,
+): Promise<'shown' | 'outdated'> {
+  const { card: key, target, thread, language, cluster } = order
+  const seenAtSeconds = await dateButtons(message, () => clusters.get(cluster))
+
+  const card: Card = {
+    key,
+    target,
+    message: { ...message },
+    language,
+    cluster,
+    seenAtSeconds,
+    order: stageOf(order, stage),
+  }
+  if (order.onlyTo !== undefined) card.onlyTo = order.onlyTo
+  if (order.dueAtMs !== undefined) card.neededAtMs = order.dueAtMs
+  if (thread !== undefined) {
+    card.thread = thread
+    card.message.thread = thread
+  }
+
+  const isStored = await outbox.put(card)
+  return isStored ? 'shown' : 'outdated'
+}
+
+/** Like `showOnCard`, for the card of a change: it names the person and the line. */
+export const showChange: typeof showOnCard = (order, message, stage, services) =>
+  showOnCard(order, { ...message, request: describeRequest(order) }, stage, services)
+
+/** A line as a title: without line breaks, at most 150 characters. */
+export const shortTitle = (text: string): string => {
+  const line = text.replace(/\s+/g, ' ').trim()
+  return line.length > 150 ? `${line.slice(0, 149)}…` : line
+}
+
+/** The plan's values, then its warnings. */
+export const planFields = ({ shows, warnings }: ChangePlan, { say }: Words): Field[] => [
+  ...shows,
+  ...warnings.map((value): Field => ({ name: say.warning, value, tone: 'warning' })),
+]
+
+/** The card for `--explain`: the plan, and how to do the same by hand. */
+export function explainedCard(order: Order, plan: ChangePlan, words: Words): Message {
+  const { say } = words
+  const byHand = [
+    { name: say.byShell, value: plan.explain.shell.join('\n') },
+    { name: say.byClicks, value: plan.explain.clicks.map((click, i) => `${i + 1}. ${click}`).join('\n') },
+  ]
+  return {
+    title: fill(say.wouldRun, { title: plan.title }),
+    state: 'info',
+    text: say.explainText,
+    fields: [...dueFields(order), ...planFields(plan, words), ...byHand].filter(({ value }) => value !== ''),
+  }
+}
+
+/** Who agreed to an order. */
+export interface Agreement extends Approved {
+  /** The requester confirmed twice, since nobody else could approve. */
+  isAlone?: true
+}
+
+/** Who confirmed or approved, for a card whose buttons are gone. */
+export function agreementField(
+  { approvedBy, isAlone }: Agreement,
+  { requester, language }: { requester: string; language: Language },
+  { access, words }: Services,
+): Field {
+  const { say } = words[language]
+  if (approvedBy.length > 0) {
+    const who = approvedBy.map((identity) => access.nameOf(identity)).join(', ')
+    return { name: say.decision, value: fill(say.approvedBy, { who }) }
+  }
+
+  const text = isAlone ? say.soloConfirmed : say.confirmedBy
+  return { name: say.decision, value: fill(text, { who: access.nameOf(requester) }) }
+}
+
+/** An order that now waits for a click. `before`: the question that this one replaces. */
+export const waitingFor = (
+  kind: PendingOrder['kind'],
+  order: Order,
+  { now, decideWithinMs }: DispatchServices,
+  before?: PendingOrder,
+): PendingOrder => ({
+  kind,
+  order,
+  approvedBy: [],
+  expiresAt: now() + decideWithinMs,
+  version: (before?.version ?? 0) + 1,
+})
+
+/** Stores an order that waits. A line that is delivered again finds it stored, unless a click has changed it since. */
+export async function savePending(
+  pending: PendingOrder,
+  { pendingOrders }: Pick<DispatchServices, 'pendingOrders'>,
+): Promise<'stored' | 'outdated'> {
+  if (await pendingOrders.save(pending)) return 'stored'
+
+  const stored = await pendingOrders.find(pending.order.card)
+  const isSameQuestion = stored?.kind === pending.kind && stored.version === pending.version
+  return isSameQuestion ? 'stored' : 'outdated'
+}
+
+/** Stores an order that waits and shows the question on its card. */
+export async function askOnCard(pending: PendingOrder, question: Message, services: DispatchServices): Promise<void> {
+  if ((await savePending(pending, services)) === 'outdated') return
+
+  // The line of a form is not complete yet, so its card does not quote it.
+  const show = pending.kind === 'form' ? showOnCard : showChange
+  const result = await show(pending.order, question, CardStage.waiting, services)
+
+  // People had decided before this line was delivered again, so nothing waits any more.
+  if (result === 'outdated') await services.pendingOrders.remove(pending)
+}

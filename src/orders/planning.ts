@@ -1,0 +1,146 @@
+import type { AuditEntry } from '../core/audit.ts'
+import { withField } from '../core/cards/marks.ts'
+import { CardStage } from '../core/cards/outbox.ts'
+import type { Answer, ChangePlan, Plan, RunPlan } from '../core/command.ts'
+import { Unavailable } from '../core/errors.ts'
+import { type HiddenList, judgesWholeLists, noteHiddenLists, withHiddenLists } from '../core/evidence/hidden-lists.ts'
+import { withCurrentGuests } from '../core/guests/current-guests.ts'
+import { retryWithCurrentNames } from '../core/guests/renamed-guests.ts'
+import { fill } from '../core/language.ts'
+import type { Field } from '../core/message.ts'
+import { noNode, type Order } from '../core/order.ts'
+import type { ProxmoxPort, Words } from '../core/ports.ts'
+import { steadyNow } from '../core/time.ts'
+import { convertArguments } from '../syntax/parse.ts'
+import { refuseUnlessItCanWait } from './due-order.ts'
+import type { DispatchServices } from './events.ts'
+import { withLead } from './lead.ts'
+import { nameClusterInPlan } from './name-cluster.ts'
+import { shortTitle, showOnCard } from './order-card.ts'
+import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
+import { isBeforeDue } from './schedule.ts'
+
+/** After this time the card says that the cluster is being read. */
+const progressAfterMs = 1200
+
+/**
+ * Asks the command what the order would do. This only reads the cluster.
+ * @throws Refused
+ */
+export async function planOrder(order: Order, services: DispatchServices): Promise<Plan> {
+  const { path, cluster, language } = order
+  const command = services.catalogue.commandAt(path)
+  const { role, pools } = await requesterRights(order, services)
+  const words = command.text[language].words as Record<string, string> | undefined
+  const signal = AbortSignal.timeout(planTimeoutMs)
+
+  const planWith = async (proxmox?: ProxmoxPort): Promise<Plan> => {
+    // Lists show the requester's pools only. Other commands see all guests, to notice whom they would affect.
+    const visibleCluster = proxmox && command.pools === 'shown' ? limitToPools(proxmox, pools) : proxmox
+    return command.plan({
+      args: convertArguments(order, command),
+      // A command that concerns no cluster gets no client, and uses none.
+      proxmox: visibleCluster as ProxmoxPort,
+      cluster,
+      asker: { identity: order.requester, role, pools, language, tz: order.tz },
+      channel: order.target,
+      thread: order.thread,
+      isForLater: isBeforeDue(order, services.now()),
+      path,
+      say: (key, values) => fill(words?.[key] ?? `{${key}}`, values),
+      services: services.entriesOf && cluster !== '' ? { ...services, ...services.entriesOf(cluster) } : services,
+      signal,
+    })
+  }
+
+  const beganAtMs = steadyNow()
+  const client = cluster === '' ? undefined : services.clusters.get(cluster)
+  let reader = client && withCurrentGuests(client)
+  let hidden: HiddenList[] = []
+  if (reader && judgesWholeLists(command)) {
+    reader = withHiddenLists(reader, (found) => {
+      hidden = found
+    })
+  }
+
+  const planning = reader ? retryWithCurrentNames(reader, planWith) : planWith()
+  const commandPlan = await planning.catch((error) => {
+    const hasTimedOut = error === signal.reason
+    throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
+  })
+
+  const plan = noteHiddenLists(commandPlan, hidden, { command, cluster, language })
+  if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
+  await refuseUnlessItCanWait(order, plan, services)
+
+  const viewpoint = client?.nodeReadWithoutQuorum?.(beganAtMs)
+  if (plan.kind !== 'answer' || viewpoint === undefined) return nameClusterInPlan(plan, order, services)
+  return { ...plan, answer: withViewpoint(plan.answer, viewpoint, services.words[language]) }
+}
+
+/** A node without quorum calls every node that it does not reach offline, so the card says whose word that is. */
+function withViewpoint(card: Answer, node: string, { say }: Words): Answer {
+  const field: Field = { name: say.viewpoint, value: fill(say.viewpointWithoutQuorum, { node }), tone: 'warning' }
+  return withField(card, field)
+}
+
+/**
+ * Plans an order in the language of those who read its card. An answer is for the requester; a change concerns the whole
+ * channel, so it is planned again in the channel's language where one is configured.
+ */
+export async function planForReaders(order: Order, services: DispatchServices): Promise<{ order: Order; plan: Plan }> {
+  const plan = await planOrder(order, services)
+  const language = services.channels.languageOf(order.target) ?? order.language
+  if (plan.kind === 'answer' || order.explain || language === order.language) return { order, plan }
+
+  const translated = { ...order, language }
+  return { order: translated, plan: await planOrder(translated, services) }
+}
+
+/** Says on the card that the cluster is being read if `work` takes longer than a moment. */
+export async function withProgress<T>(order: Order, services: DispatchServices, work: () => Promise<T>): Promise<T> {
+  const { say } = services.words[order.language]
+  const timer = setTimeout(() => {
+    const text = fill(say.reading, { cluster: order.cluster })
+    withLead({ title: shortTitle(order.line), state: 'running', text }, order, services)
+      .then((message) => showOnCard(order, { ...message, state: 'running' }, CardStage.interim, services))
+      .catch((error) => services.report(error, { card: order.card }))
+  }, progressAfterMs)
+
+  try {
+    return await work()
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+/** The time on the clock that dates the job of a plan, in seconds. */
+export async function readPlanClock(
+  { cluster }: Order,
+  { node }: RunPlan,
+  services: DispatchServices,
+): Promise<number> {
+  return node === noNode ? services.now() / 1000 : services.clusters.get(cluster).nodeTime(node)
+}
+
+/** Identifies what people confirm and approve: if the plan changes in a way that matters, so does its hash. */
+export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: DispatchServices): string {
+  const risk = plan.risk === undefined ? {} : { risk: plan.risk }
+  if (plan.kind === 'act') return hash({ values: order.values, state: plan.state ?? null, ...risk })
+  const { worker, payload } = plan.job
+  return hash({ worker: catalogue.workerName(worker), payload, cluster: order.cluster, state: plan.state, ...risk })
+}
+
+/** Writes to the audit trail what is wanted or was decided. Wait for it before acting: nothing happens unrecorded. */
+export async function auditOrder(
+  kind: AuditEntry['kind'],
+  order: Order,
+  services: DispatchServices,
+  details: Partial<AuditEntry> & { changePlan?: ChangePlan } = {},
+): Promise<void> {
+  const { requester: who, target, cluster, card, path, line } = order
+  const { changePlan: plan, ...entry } = details
+  const planned = plan && { title: plan.title, hash: planHash(order, plan, services), fields: plan.shows }
+
+  await services.audit({ kind, who, target, cluster: cluster || undefined, card, path, line, plan: planned, ...entry })
+}

@@ -1,0 +1,143 @@
+import { Refused } from '../core/errors.ts'
+import { type Language, type Locale, spoken } from '../core/language.ts'
+import type { Target } from '../core/message.ts'
+import { bestEffort } from '../core/observed.ts'
+import type { Order } from '../core/order.ts'
+import type { Identity } from '../core/roles.ts'
+import { detectLanguage, interpret } from '../dialog/resolver/interpret.ts'
+import type { Catalogue, Entry } from '../syntax/catalogue.ts'
+import { assignArguments, type Token, tokenize } from '../syntax/parse.ts'
+import { unwrapLine } from '../syntax/pasted.ts'
+import { refuseLongLine } from '../syntax/tokenize.ts'
+import { askForCluster, chooseCluster, requireOpenChannel } from './choose-cluster.ts'
+import { readDueAtMs } from './due-order.ts'
+import type { DispatchServices, TypedLine } from './events.ts'
+import { shortTitle } from './order-card.ts'
+import { placeOf, requireRole, rightsFor } from './rights.ts'
+
+/**
+ * Turns a typed line into an order: finds its command, its arguments and its cluster, and checks the person's role.
+ * @throws Refused
+ */
+export async function readOrder(typed: TypedLine, locale: Locale, services: DispatchServices): Promise<Order> {
+  const { identity, target, text, thread } = typed
+  requireOpenChannel(typed, services)
+
+  const { entry, rest } = readLine(text, services.catalogue)
+  const { command, path } = entry
+  const { values, explain, at, cluster: namedCluster } = assignArguments(rest, command)
+
+  const chosenCluster = await chooseCluster(namedCluster, typed, services)
+  const scope: Pick<Order, 'cluster' | 'everything'> = { cluster: chosenCluster ?? '' }
+  if (command.everything) scope.everything = true
+
+  // A role that is limited to pools is checked later, when the guests of the order are known.
+  const place = placeOf(scope, target)
+  const { role, pools } = await rightsFor(services.access, command, identity, place)
+  if (pools === undefined) {
+    requireRole(role, { command: path, needs: command.role, identity, place, language: locale.language }, services)
+  }
+
+  const needsCluster = command.cluster !== false
+  if (needsCluster && chosenCluster === undefined) throw await askForCluster(shortTitle(text), typed, services)
+
+  // The id becomes a value of the order, because a worker plans it again and cannot look up threads.
+  const isAboutThread = command.takesIncidentOfThread && Object.keys(values).length === 0
+  const incident = isAboutThread ? await services.alerts?.incidentOfThread(typed) : undefined
+  if (incident !== undefined) values.incident = incident
+
+  const order: Order = {
+    card: answerCardKey(typed, services),
+    path,
+    values,
+    line: text,
+    explain,
+    ...scope,
+    requester: identity,
+    askedAt: typed.at ?? services.now(),
+    target,
+    ...locale,
+  }
+  if (thread !== undefined) order.thread = thread
+  if (at !== undefined) order.dueAtMs = readDueAtMs(at, order, services)
+  return order
+}
+
+/** The key of the card that answers an event; the same when the event is delivered again. */
+export const answerCardKey = ({ event }: Pick<TypedLine, 'event'>, { hash }: Pick<DispatchServices, 'hash'>): string =>
+  `c-${hash(event)}`
+
+/** Language and time zone of a person: what they set, then the configuration, then the platform, then the channel. */
+export async function readLocale(
+  { identity, target, locales }: { identity: Identity; target: Target; locales: readonly string[] },
+  { access, preferences, channels, defaultTz }: DispatchServices,
+): Promise<Locale> {
+  const person = access.person(identity)
+  const chosen = await bestEffort(preferences.language(identity), 'another language will do')
+  const language = chosen ?? person?.language ?? spoken(...locales) ?? channels.languageOf(target) ?? 'en'
+  return { language, tz: person?.tz ?? defaultTz }
+}
+
+/** How to answer a line: in the language that it is written in, if its words tell, else in the person's. */
+export async function readLocaleForLine(typed: TypedLine, services: DispatchServices): Promise<Locale> {
+  const locale = await readLocale(typed, services)
+  return { ...locale, language: languageOfLine(typed.text, services.catalogue) ?? locale.language }
+}
+
+/** Finds the language that the words of a line show. An English command shows none, because everybody types those. */
+export function languageOfLine(text: string, catalogue: Catalogue): Language | undefined {
+  const read = tryReadLine(text, catalogue)
+  return read ? read.language : detectLanguage(unwrapLine(text), catalogue)
+}
+
+/** The command that a line orders, or that it most likely means whatever the names in the cluster are. */
+export function guessCommand(text: string, catalogue: Catalogue): Entry | undefined {
+  const read = tryReadLine(text, catalogue)
+  if (read) return read.entry
+
+  const { verdict, readings } = interpret(unwrapLine(text), catalogue)
+  return verdict === 'sure' ? readings[0]?.entry : undefined
+}
+
+/** The command of a line and what is left for its arguments. */
+export interface ReadLine {
+  entry: Entry
+  rest: readonly Token[]
+  /** The language that the line is written in, where its words tell. */
+  language?: Language | undefined
+  /** The line is only the name of a group. */
+  isGroupAlone?: true
+}
+
+/**
+ * Finds the command that a line orders exactly. A group alone is read as `help GROUP`.
+ * @throws Refused `empty`, `unknown-command`, `unknown-command-in-group`
+ */
+export function readLine(text: string, catalogue: Catalogue): ReadLine {
+  refuseLongLine(text)
+  const tokens = tokenize(unwrapLine(text).replace(/^\/(?=\S)/, ''))
+  const [first, second] = tokens
+  if (!first) throw new Refused('empty')
+
+  const found = catalogue.findExact(tokens)
+  if (found) return found
+
+  const group = catalogue.groupNamed(first.text)
+  if (!group) throw new Refused('unknown-command', { given: first.text.slice(0, 80) })
+
+  const help = catalogue.get('help')
+  if (help && !second) return { entry: help, rest: tokens, language: group.language, isGroupAlone: true }
+
+  const given = `${first.text} ${second?.text ?? ''}`.trim().slice(0, 80)
+  throw new Refused('unknown-command-in-group', { given, group: group.name })
+}
+
+/** `readLine`, but undefined for a line that cannot be read. */
+export function tryReadLine(text: string, catalogue: Catalogue): ReadLine | undefined {
+  try {
+    return readLine(text, catalogue)
+  } catch (error) {
+    if (error instanceof Refused) return undefined
+    throw error
+  }
+}

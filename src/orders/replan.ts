@@ -1,0 +1,156 @@
+import { type Answer, approvalClasses, type RunPlan } from '../core/command.ts'
+import { requireSameGuests } from '../core/guests/guest-identity.ts'
+import type { Order, OrderedJob } from '../core/order.ts'
+import type { Jobs } from '../core/services.ts'
+import { isAgreedPlan } from './agreed-plan.ts'
+import { askToConfirm } from './approvals.ts'
+import {
+  askWhenDue,
+  type DueJob,
+  findObstacle,
+  hasAsked,
+  hasDueTime,
+  planOnAgreedNode,
+  pointToQuestion,
+  type RunHistory,
+} from './due.ts'
+import type { DispatchServices } from './events.ts'
+import { startJob } from './execute.ts'
+import { notifyOfChangedPlan } from './notify.ts'
+import { planFields } from './order-card.ts'
+import { guestsOfJob, pinGuest } from './order-guests.ts'
+import { planOrder, readPlanClock } from './planning.ts'
+import { dueFields } from './schedule.ts'
+
+/** What a plan decides about a job. One with a time is also dated again. */
+export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows'> & Partial<Pick<OrderedJob, 'node' | 'since'>>
+
+/**
+ * `go`: the job may run, as it is planned now. `replaced`: another job runs instead, or people are asked again. `answered`: the
+ * command has nothing to do any more.
+ */
+export type Replanned = { kind: 'go'; job: PlannedJob } | { kind: 'replaced' } | { kind: 'answered'; answer: Answer }
+
+/**
+ * Plans a job again when it holds its locks, right before its first change: others may have changed the cluster since. What
+ * somebody has confirmed or approved is done only as they saw it; if the plan differs by now, they are asked again.
+ * A job with a time asks then even if it needed no confirmation, and also if it is late.
+ * @param mayGoOn throws if the job was cancelled or lost meanwhile; called before people are asked or another job starts
+ * @throws Refused as the command does
+ */
+export async function replan(
+  job: OrderedJob,
+  allServices: DispatchServices,
+  mayGoOn: () => Promise<void>,
+  history: RunHistory = 'complete',
+): Promise<Replanned> {
+  const services = { ...allServices, jobs: withoutJob(allServices.jobs, job.id) }
+  const entry = services.catalogue.get(job.path)
+  if (job.plan === undefined || !entry || entry.command.isPlannedOnce) return { kind: 'go', job }
+
+  if (hasDueTime(job) && (await hasAsked(job, services))) {
+    await pointToQuestion(job, services)
+    return { kind: 'replaced' }
+  }
+
+  const seen = guestsOfJob(job, services.catalogue.worker(job.worker)!)
+  await requireSameGuests(services.clusters.get(job.cluster), seen)
+
+  const plan = await planOrder(pinGuest(job, seen, services), services)
+  if (plan.kind === 'answer') return { kind: 'answered', answer: plan.answer }
+  if (plan.kind === 'act') throw new Error(`${job.path} plans no job any more`)
+
+  const nextOrder = orderAgain(job)
+  if (hasDueTime(job)) {
+    const obstacle = findObstacle(job, plan, history, services)
+    if (!obstacle) return { kind: 'go', job: await dateDueJob(job, plan, services) }
+
+    const onAgreedNode = obstacle === 'changed' ? await planOnAgreedNode(job, services) : undefined
+    if (onAgreedNode && !findObstacle(job, onAgreedNode, history, services)) {
+      return { kind: 'go', job: await dateDueJob(job, onAgreedNode, services) }
+    }
+
+    await mayGoOn()
+    await askWhenDue(job, { order: nextOrder, plan, obstacle }, services)
+    return { kind: 'replaced' }
+  }
+
+  const hasChanged = !isAgreedPlan(plan, job.plan, job, services)
+  const needsConfirmation = approvalClasses(entry.command, plan).length > 0
+  if (hasChanged && needsConfirmation) {
+    await mayGoOn()
+    await askAgain(nextOrder, plan, services)
+    await notifyOfChangedPlan(nextOrder, plan.title, services.outbox)
+    return { kind: 'replaced' }
+  }
+
+  if (!hasSameLocks(job, plan, services)) {
+    await mayGoOn()
+    await startJob(nextOrder, plan, services)
+    return { kind: 'replaced' }
+  }
+
+  return { kind: 'go', job: applyPlan(job, plan, services) }
+}
+
+function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): PlannedJob {
+  const words = services.words[job.language]
+  const decisions = job.shows.filter(({ name }) => name === words.say.decision)
+  const shows = [...dueFields(job), ...planFields(plan, words), ...decisions]
+  return { payload: plan.job.payload, title: plan.running ?? plan.title, shows }
+}
+
+/**
+ * The node's clock may have been set since the order, so the due time is converted to it again. The earlier of the two results
+ * counts, because a job that overlooks its own task would repeat it.
+ */
+async function dateDueJob(job: DueJob, plan: RunPlan, services: DispatchServices): Promise<PlannedJob> {
+  const nodeNowSeconds = await readPlanClock(job, plan, services)
+  const dueSeconds = nodeNowSeconds - (services.now() - job.dueAtMs) / 1000
+  const since = plan.node === job.node ? Math.min(job.since, dueSeconds) : dueSeconds
+  return { ...applyPlan(job, plan, services), node: plan.node, since }
+}
+
+/** The bot removes the question that started a job after it has queued the job, so that can happen at any moment here. */
+async function askAgain(order: Order, plan: RunPlan, services: DispatchServices): Promise<void> {
+  const answered = await services.pendingOrders.find(order.card)
+  await askToConfirm(order, plan, services, { after: answered, isChanged: true })
+  if (answered === undefined) return
+
+  // A question that was meant to replace a removed one is not stored.
+  const stored = await services.pendingOrders.find(order.card)
+  if (stored === undefined) await askToConfirm(order, plan, services, { isChanged: true })
+}
+
+/** Hides a job from its own plan: a drill is refused while other jobs run, and must not count itself. */
+const withoutJob = (jobs: Jobs, hiddenId: string): Jobs => ({
+  list: async (filter) => (await jobs.list(filter)).filter((job) => job.id !== hiddenId),
+  get: (id) => jobs.get(id),
+  ofCard: (card) => jobs.ofCard(card),
+  log: (id, most) => jobs.log(id, most),
+  cancel: (id, by) => jobs.cancel(id, by),
+  retry: (id, by, once) => jobs.retry(id, by, once),
+})
+
+/** The order of a job, for its next job, which does not wait for a time. */
+function orderAgain({ id: _id, worker: _worker, payload: _payload, plan: _plan, ...job }: OrderedJob): Order {
+  const {
+    dueAtMs: _dueAtMs,
+    essentials: _essentials,
+    role: _role,
+    title: _title,
+    shows: _shows,
+    node: _node,
+    since: _since,
+    approvedBy: _by,
+    approvedIn: _in,
+    ...order
+  } = job
+  return { ...order, run: (job.run ?? 0) + 1 }
+}
+
+/** A job holds the locks for the guests and nodes that it was ordered for; another choice needs others. */
+function hasSameLocks({ worker, payload }: OrderedJob, { job }: RunPlan, { catalogue }: DispatchServices): boolean {
+  const listLocks = (payload: unknown) => [...(catalogue.worker(worker)?.locks(payload) ?? [])].sort().join(' ')
+  return catalogue.workerName(job.worker) === worker && listLocks(job.payload) === listLocks(payload)
+}

@@ -1,0 +1,67 @@
+import type { Proxmox } from 'proxmox-api'
+import type { WebSocket } from 'undici'
+import type { z } from 'zod'
+import { OutcomeUnknown } from '../errors/errors.ts'
+import type { Reply } from '../http/answer.ts'
+import type { RequestOptions } from '../http/engine.ts'
+import type { GuestRef, Params } from '../port.ts'
+import { parseReply } from '../replies/parse.ts'
+import { UpidReply } from '../replies/task.ts'
+
+/** The paths of Proxmox VE 9 that proxmox-api does not know: its types are those of version 8. */
+interface NewPaths {
+  cluster: {
+    ha: {
+      rules: Proxmox.Api['cluster']['ha']['groups']
+      status: Record<'arm-ha' | 'disarm-ha', { $post(): unknown }>
+    }
+  }
+}
+
+/**
+ * proxmox-api's proxy: `api.nodes.$('pve1').status.$get()`. Only the paths are taken from its types. What Proxmox accepts and
+ * answers differs between versions, so every answer is parsed with a schema of replies/.
+ */
+export type Api = Paths<Proxmox.Api & NewPaths>
+
+type Paths<T> = {
+  readonly [K in keyof T]: K extends '$'
+    ? T[K] extends (id: never) => infer Below
+      ? (id: string | number) => Paths<Below>
+      : never
+    : K extends `$${string}`
+      ? (params?: Params) => Promise<Reply>
+      : Paths<T[K]>
+}
+
+type Vm = ReturnType<ReturnType<Api['nodes']['$']>['qemu']['$']>
+
+/** The calls about a guest. Containers have most of those of VMs. */
+export const guestAt = (api: Api, { node, kind, vmid }: GuestRef): Vm => api.nodes.$(node)[kind].$(vmid) as Vm
+
+/** What the files in calls/ make their requests with. */
+export interface Client {
+  /** The API for one call. */
+  api(options?: RequestOptions): Api
+  openSocket(endpoint: string, pathWithQuery: string): Promise<WebSocket>
+  /** Parses the answer to a call that changes nothing. `select` also gives access to what Proxmox sends in addition to the data. */
+  read<T>(schema: z.ZodType<T>, call: Promise<Reply>, select?: (reply: Reply) => unknown): Promise<T>
+}
+
+/** Parses the answer to a call that has changed something. @throws OutcomeUnknown if it is unreadable */
+export async function parseWritten<T>(schema: z.ZodType<T>, call: Promise<Reply>): Promise<T> {
+  const reply = await call
+  try {
+    return parseReply(schema, reply)
+  } catch (error) {
+    throw new OutcomeUnknown(reply, reply.endpoint, error)
+  }
+}
+
+/** For a call that starts a task. Returns the UPID. */
+export const startTask = (call: Promise<Reply>): Promise<string> => parseWritten(UpidReply, call)
+
+/** For a call that Proxmox carries out at once. Its answer says nothing: the effect shows in the configuration. */
+export async function send(call: Promise<Reply>): Promise<void> {
+  await call
+}

@@ -1,0 +1,114 @@
+/** Turns the errors of the Proxmox client into errors that have a text and a next step for people. */
+import { Refused, Unavailable } from '../../core/errors.ts'
+import type { Values } from '../../core/language.ts'
+import {
+  BadReply,
+  CertificateMismatch,
+  CertificateUntrusted,
+  InvalidName,
+  isGatewayStatus,
+  OutcomeUnknown,
+  PveError,
+  TfaRequired,
+  TruncatedReply,
+  Unreachable,
+} from './errors.ts'
+import { knownErrors } from './known-errors.ts'
+
+/** The cluster that was asked, and the user or token that asked. */
+interface Caller {
+  cluster: string
+  user: string
+}
+
+/** Looks up a message of Proxmox among the known errors. Of an unknown one, only the message itself can be shown. */
+export function explainLine(text: string): { code: string; values?: Values } | undefined {
+  for (const [message, code] of knownErrors) {
+    const match = message.exec(text)
+    if (!match) continue
+
+    const captured = Object.entries(match.groups ?? {}).filter(([, value]) => value !== undefined)
+    return captured.length > 0 ? { code, values: Object.fromEntries(captured) } : { code }
+  }
+  return undefined
+}
+
+/** Converts an error of this client into one that people understand, with Proxmox's message; undefined for other errors. */
+export function explain(error: unknown, caller: Caller): Refused | Unavailable | undefined {
+  const service = `Proxmox ${caller.cluster}`
+
+  if (error instanceof Unreachable) return error
+  if (error instanceof CertificateMismatch || error instanceof CertificateUntrusted) return explainCertificate(error)
+  if (error instanceof OutcomeUnknown) return new Unavailable('outcome-unknown', { service, cause: error })
+  if (error instanceof TfaRequired) return new Refused('tfa', { user: error.user }, { cause: error })
+  if (error instanceof TruncatedReply) return new Unavailable('bad-reply', { service, cause: error })
+  if (error instanceof BadReply) return new Refused('bad-reply', { service }, { raw: error.message, cause: error })
+  if (error instanceof InvalidName) return new Refused('invalid-name', {}, { raw: error.message, cause: error })
+  if (error instanceof PveError) return explainPveError(error, service, caller)
+  return undefined
+}
+
+/** Problems of a certificate that the cluster's CA file would not solve. */
+const certificateCodes: Readonly<Record<string, string>> = {
+  CERT_HAS_EXPIRED: 'certificate-expired',
+  ERR_TLS_CERT_ALTNAME_INVALID: 'certificate-name',
+}
+
+function explainCertificate(error: CertificateMismatch | CertificateUntrusted): Refused {
+  const code =
+    error instanceof CertificateMismatch ? 'certificate' : (certificateCodes[error.code] ?? 'certificate-untrusted')
+  const values = { endpoint: error.endpoint, host: new URL(error.endpoint).hostname }
+  return new Refused(code, values, { raw: error.message, cause: error })
+}
+
+const isCephTimeout = ({ path, text }: PveError): boolean =>
+  /^\/(?:cluster|nodes\/[^/]+)\/ceph\//.test(path) && text.endsWith('got timeout')
+
+const isStorageTimeout = ({ method, path, status, text }: PveError): boolean =>
+  method === 'GET' && path.endsWith('/content') && status === 596 && text === 'Connection timed out'
+
+/** Finds the code of an error that may pass by itself, so that the call is worth repeating. */
+function findOutageCode(error: PveError): string | undefined {
+  if (isStorageTimeout(error)) return 'storage-timeout'
+  // A read may be repeated after the monitors' election. A write may have arrived, so it is refused.
+  if (isCephTimeout(error)) return error.method === 'GET' ? 'pve-ceph-no-answer' : undefined
+  if (error.nodeUnreachable) return 'node-unreachable'
+  if (isGatewayStatus(error.status)) return 'proxmox-unreachable'
+  return undefined
+}
+
+function explainPveError(error: PveError, service: string, caller: Caller): Refused | Unavailable {
+  const outageCode = findOutageCode(error)
+  if (outageCode) return new Unavailable(outageCode, { service, cause: error })
+
+  const raw = `${error.status} ${error.text || error.reason}`.trim()
+  const vmid = /\/(?:qemu|lxc)\/(\d+)/.exec(error.path)?.[1]
+  const guest: Values = vmid === undefined ? {} : { vmid }
+  const refuse = (code: string, values: Values = {}): Refused =>
+    new Refused(
+      code,
+      { cluster: caller.cluster, user: caller.user, service, ...guest, ...values },
+      { raw, cause: error },
+    )
+
+  if (isCephTimeout(error)) return refuse('pve-ceph-no-answer')
+  if (error.status === 401) return refuse('unauthorized', { owner: caller.user.split('!')[0] })
+
+  if (error.status === 403) {
+    if (explainLine(error.text)?.code === 'root-only') return refuse('root-only')
+    // Proxmox writes `Permission check failed (/vms/100, VM.PowerMgmt)`.
+    const [, path, privilege] = /\(([^,()]+), ([^()]+)\)/.exec(error.text) ?? []
+    return path === undefined ? refuse('forbidden-unsaid') : refuse('forbidden', { path, privilege })
+  }
+
+  const parameterErrors = Object.entries(error.fields)
+  const hotplug = parameterErrors.find(([, text]) => explainLine(text)?.code === 'hotplug-failed')
+  if (hotplug) return new Refused('hotplug-failed', guest, { raw: hotplug.join(': ').trim(), cause: error })
+  if (parameterErrors.length > 0) {
+    const fields = parameterErrors.map(([name, text]) => `${name}: ${text.trim()}`).join('; ')
+    return refuse('rejected-parameters', { fields })
+  }
+
+  const known = explainLine(error.text)
+  return known ? refuse(known.code, known.values) : refuse('proxmox-refused')
+}

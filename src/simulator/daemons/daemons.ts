@@ -1,0 +1,171 @@
+/** The HA daemons (pve-ha-crm, pve-ha-lrm) of all simulated nodes. They start with their node and end with its power. */
+
+import { resetNode } from '../endpoints/nodes/node-power.ts'
+import { type Crm, createCrm } from '../ha/crm.ts'
+import type { HaEnvironment } from '../ha/environment.ts'
+import { createLocks } from '../ha/locks.ts'
+import { createLrm, type Leave, type Lrm } from '../ha/lrm.ts'
+import { createWatchdog } from '../ha/watchdog.ts'
+import { writeLog } from '../logs/journal.ts'
+import type { SimCluster, SimEvent, SimNode } from '../model/model.ts'
+import { isRunning } from '../model/model.ts'
+import { type ClusterLocks, createNodeEnvironment } from './node-environment.ts'
+
+/** Seconds between rounds. */
+const INTERVALS = { crm: 10, crmWithoutQuorum: 5, lrm: 10, lrmIdle: 5 }
+
+const DAEMON_BY_UNIT = new Map<string, 'crm' | 'lrm'>([
+  ['pve-ha-crm', 'crm'],
+  ['pve-ha-lrm', 'lrm'],
+])
+
+export interface HaStack {
+  /** Resolves when the LRM has stopped or frozen the services of a node that shuts down, and both daemons have ended. */
+  leave(node: SimNode, how: 'shutdown' | 'reboot'): Promise<void>
+  /** What systemctl does with `pve-ha-crm` or `pve-ha-lrm`; nothing happens for other units. */
+  control(node: SimNode, unit: string, verb: 'start' | 'stop' | 'restart'): Promise<void>
+}
+
+interface Daemon {
+  start(): void
+  /** Resolves when it has ended. */
+  stop(how: Leave): Promise<void>
+}
+
+interface Daemons {
+  crm: Daemon
+  lrm: Daemon
+  /** Ends both at once, as a power loss does. */
+  kill(): void
+}
+
+export function runHa(sim: SimCluster): HaStack {
+  const daemons = new Map<SimNode, Daemons>()
+  const locks = clusterLocks()
+
+  function update(node: SimNode) {
+    if (!isRunning(node)) {
+      daemons.get(node)?.kill()
+      daemons.delete(node)
+    } else if (!daemons.has(node)) {
+      daemons.set(node, startDaemons(sim, node, locks))
+    }
+  }
+
+  sim.listeners.add((event: SimEvent) => {
+    if (event.kind === 'membership' && event.node.member) locks.joined(event.node, sim.clock.now())
+    if (event.kind === 'power') update(event.node)
+  })
+  for (const node of sim.nodes) update(node)
+
+  return {
+    async leave(node, how) {
+      await daemons.get(node)?.lrm.stop(how)
+      await daemons.get(node)?.crm.stop(how)
+    },
+    async control(node, unit, verb) {
+      const daemonName = DAEMON_BY_UNIT.get(unit)
+      const daemon = daemonName && daemons.get(node)?.[daemonName]
+      if (verb !== 'start') await daemon?.stop('restart')
+      if (verb !== 'stop') daemon?.start()
+    },
+  }
+}
+
+/** The locks of each cluster, and when each node has joined its cluster. */
+function clusterLocks(): ClusterLocks & { joined(node: SimNode, now: number): void } {
+  const locks = new WeakMap<object, ReturnType<typeof createLocks>>()
+  const joinedAt = new WeakMap<SimNode, number>()
+  return {
+    of({ config }) {
+      const locksOfCluster = locks.get(config) ?? createLocks()
+      locks.set(config, locksOfCluster)
+      return locksOfCluster
+    },
+    watchedSince: (node) => joinedAt.get(node),
+    joined: (node, now) => void joinedAt.set(node, now),
+  }
+}
+
+function startDaemons(sim: SimCluster, node: SimNode, locks: ClusterLocks): Daemons {
+  const power = { isOn: true }
+  const watchdog = createWatchdog(sim.clock)
+  const nodeEnvironment = createNodeEnvironment({ sim, node, locks, watchdog, power })
+  const environmentOf = (program: string): HaEnvironment => ({
+    ...nodeEnvironment,
+    log: (_level, text) => writeLog({ sim, node }, [{ program, text }]),
+  })
+
+  /** `round` returns the seconds until its next call; undefined ends the calls. */
+  function repeat(firstSeconds: number, round: () => number | undefined) {
+    const schedule = (seconds: number) => {
+      const timer = sim.clock.after(seconds, () => {
+        if (!power.isOn) return
+        // Not the present time: with a fast clock on a slow machine, a round can be a minute late.
+        if (watchdog.hasExpired(timer.at)) return resetNode(sim, node)
+        const next = round()
+        if (next !== undefined) schedule(next)
+      })
+    }
+    schedule(firstSeconds)
+  }
+
+  // The nodes start at different times, so that their rounds are not all in the same second.
+  const offset = sim.nodes.indexOf(node) * 3
+  const crm = crmDaemon(environmentOf('pve-ha-crm'), (round) => repeat(1 + (offset % INTERVALS.crm), round))
+  const lrm = lrmDaemon(environmentOf('pve-ha-lrm'), (round) => repeat(2 + (offset % INTERVALS.lrmIdle), round))
+  crm.start()
+  lrm.start()
+  return {
+    crm,
+    lrm,
+    kill() {
+      power.isOn = false
+    },
+  }
+}
+
+type Repeat = (round: () => number | undefined) => void
+
+function crmDaemon(env: HaEnvironment, repeat: Repeat): Daemon {
+  let running: Crm | undefined
+  return {
+    start() {
+      if (running) return
+      const crm = createCrm(env)
+      running = crm
+      repeat(() => {
+        if (running !== crm) return undefined
+        crm.round()
+        return env.quorate() ? INTERVALS.crm : INTERVALS.crmWithoutQuorum
+      })
+    },
+    async stop() {
+      running?.stop()
+      running = undefined
+    },
+  }
+}
+
+function lrmDaemon(env: HaEnvironment, repeat: Repeat): Daemon {
+  let running: Lrm | undefined
+  const waiting: (() => void)[] = []
+  return {
+    start() {
+      if (running) return
+      const lrm = createLrm(env)
+      running = lrm
+      repeat(() => {
+        if (lrm.round()) return lrm.state === 'active' ? INTERVALS.lrm : INTERVALS.lrmIdle
+        running = undefined
+        for (const resolve of waiting.splice(0)) resolve()
+        return undefined
+      })
+    },
+    async stop(how) {
+      if (!running) return
+      running.leave(how)
+      await new Promise<void>((resolve) => waiting.push(resolve))
+    },
+  }
+}

@@ -1,0 +1,216 @@
+/**
+ * Power and network of simulated nodes: power loss, boot, shutdown and network cuts, and how corosync and pmxcfs react.
+ * Durations are measured in test/recordings/trace-*.json.gz.
+ */
+
+import { logMembershipChange } from '../../logs/corosync-messages.ts'
+import { updateJournal, writeLog } from '../../logs/journal.ts'
+import { LINK_DOWN, LINK_UP } from '../../logs/kernel-messages.ts'
+import {
+  logHalt,
+  logKernelStart,
+  logServicesStart,
+  logShutdownRequest,
+  logWatchdogExpiry,
+  type ShutdownCommand,
+  type ShutdownOrigin,
+} from '../../logs/system-messages.ts'
+import type { SimCluster, SimNode } from '../../model/model.ts'
+import { clusterNodes, emit, isQuorate, isRunning } from '../../model/model.ts'
+import { bootNewestKernel, endAbandonedDpkg } from '../../model/packages.ts'
+import { rememberGuests, rememberNode, rememberTasks } from '../../model/stats.ts'
+import { isUpsEmpty } from '../../model/ups.ts'
+import { killTasks } from '../../system/tasks.ts'
+import { startGuestsAtBoot, stopGuestsAtShutdown } from '../guests/node-guests.ts'
+
+const SECONDS = {
+  /** Until the other nodes show a lost node as offline: corosync's token and consensus timeouts. */
+  token: 7,
+  /** From power on until the API answers, and until corosync has joined. */
+  boot: 10,
+  join: 12,
+  /** A shutdown without guests, from the API call until the node is off. */
+  halt: 14,
+  reboot: 20,
+  /** pveproxy's unit waits up to 80 seconds for quorum. Measured once, on a node that stayed alone. */
+  proxyWithoutQuorum: 84,
+}
+
+/** Power loss: guests and tasks end at once, and other nodes notice it only by timeouts. */
+export function cutPower(sim: SimCluster, node: SimNode) {
+  if (node.power === 'off') return
+  switchOff(sim, node, 'cut')
+  noticeLater(sim, node)
+}
+
+function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
+  updateJournal({ sim, node })
+  if (node.network === 'up' && cause === 'cut' && node.power !== 'stopping') rememberGuests(sim, node)
+  if (node.network === 'up') rememberTasks(node)
+
+  node.power = 'off'
+  node.offBy = cause
+  delete node.isProxyStarting
+  delete node.isProxyStopped
+  for (const vmid of node.processes.keys()) emit(sim, { kind: 'guest', node, vmid, change: 'lost-with-node' })
+  node.processes.clear()
+  endAbandonedDpkg(node)
+  killTasks(sim, node)
+  emit(sim, { kind: 'power', node })
+}
+
+/** A reset by the watchdog: like a power loss, but the node boots again. */
+export function resetNode(sim: SimCluster, node: SimNode) {
+  logWatchdogExpiry({ sim, node })
+  emit(sim, { kind: 'watchdog-reset', node })
+  cutPower(sim, node)
+  powerOn(sim, node)
+}
+
+/** Corosync on all nodes notices the loss only after its timeouts. */
+function noticeLater(sim: SimCluster, node: SimNode) {
+  sim.clock.after(SECONDS.token, () => updateMembership(sim, node))
+}
+
+/** Decides which nodes corosync counts as online: those that run and have a network. */
+function updateMembership(sim: SimCluster, node: SimNode) {
+  const isMember = isRunning(node) && node.network === 'up'
+  const isIsolated = isRunning(node) && node.network === 'cut' && node.config.corosync !== undefined
+  if (isMember === node.member && isIsolated === node.isolated) return
+
+  logMembershipChange(sim, node, () => {
+    node.member = isMember
+    node.isolated = isIsolated
+    if (isMember) delete node.frozen
+  })
+  emit(sim, { kind: 'membership', node })
+}
+
+export function powerOn(sim: SimCluster, node: SimNode) {
+  if (node.power !== 'off' || node.staysOff || isUpsEmpty(sim.ups)) return
+
+  node.power = 'booting'
+  delete node.offBy
+  node.bootedAt = sim.clock.now()
+  node.services.clear()
+  bootNewestKernel(node)
+  if (node.cardHangsSince !== undefined) reconnect(sim, node)
+  logKernelStart({ sim, node })
+  emit(sim, { kind: 'power', node })
+
+  const { bootedAt } = node
+  const isStill = (power: string) => node.power === power && node.bootedAt === bootedAt
+  sim.clock.after(SECONDS.boot, () => {
+    if (!isStill('booting')) return
+    node.power = 'on'
+    logServicesStart({ sim, node }, sim.clock.now())
+    if (node.config.corosync && node.network === 'cut') freeze(sim, node)
+    node.isolated = node.config.corosync !== undefined
+    if (sim.proxyAwaitsQuorum) node.isProxyStarting = true
+    emit(sim, { kind: 'power', node })
+  })
+  sim.clock.after(SECONDS.join, () => {
+    if (!isStill('on')) return
+    updateMembership(sim, node)
+    finishBoot(sim, node, bootedAt)
+  })
+}
+
+/** systemd starts the guests after pveproxy. */
+function finishBoot(sim: SimCluster, node: SimNode, bootedAt: number) {
+  if (node.power !== 'on' || node.bootedAt !== bootedAt) return
+
+  if (node.isProxyStarting) {
+    const hasWaitedEnough = sim.clock.now() >= bootedAt + SECONDS.boot + SECONDS.proxyWithoutQuorum
+    if (!hasWaitedEnough && !isQuorate(sim, node)) {
+      sim.clock.after(1, () => finishBoot(sim, node, bootedAt))
+      return
+    }
+
+    delete node.isProxyStarting
+    emit(sim, { kind: 'proxy', node })
+  }
+
+  startGuestsAtBoot({ sim, node })
+}
+
+/** Somebody pulls the cable. */
+export function cutNetwork(sim: SimCluster, node: SimNode) {
+  if (node.network === 'cut') return
+  writeLog({ sim, node }, LINK_DOWN)
+  disconnect(sim, node)
+}
+
+/** What follows from a lost network, whatever its cause. */
+export function disconnect(sim: SimCluster, node: SimNode) {
+  rememberNode(sim, node)
+
+  node.network = 'cut'
+  if (isRunning(node) && node.config.corosync) freeze(sim, node)
+  emit(sim, { kind: 'network', node })
+  noticeLater(sim, node)
+}
+
+/** Without quorum pmxcfs goes on showing its last data. */
+function freeze(sim: SimCluster, node: SimNode) {
+  if (node.frozen) return
+
+  const frozen = structuredClone(node.config)
+  for (const other of clusterNodes(sim, node)) if (other !== node) rememberNode(sim, other, frozen)
+  frozen.lastSeen = new Map([...frozen.lastSeen].filter(([, seen]) => seen.node !== node.name))
+  node.frozen = frozen
+}
+
+export function healNetwork(sim: SimCluster, node: SimNode) {
+  if (node.network === 'up') return
+  writeLog({ sim, node }, LINK_UP)
+  reconnect(sim, node)
+  sim.clock.after(SECONDS.join - SECONDS.boot, () => updateMembership(sim, node))
+}
+
+function reconnect(sim: SimCluster, node: SimNode) {
+  node.network = 'up'
+  delete node.cardHangsSince
+  emit(sim, { kind: 'network', node })
+}
+
+/** An orderly shutdown or reboot: guests are shut down first, or stopped after their time limit. */
+export function shutDown(sim: SimCluster, node: SimNode, command: ShutdownCommand, origin: ShutdownOrigin = 'api') {
+  if (node.power !== 'on') return
+
+  logShutdownRequest({ sim, node }, command, origin)
+  node.power = 'stopping'
+  // pvestatd ends first, so the other nodes keep its last data.
+  if (node.network === 'up') rememberGuests(sim, node)
+  emit(sim, { kind: 'power', node })
+
+  void stopServices(sim, node, command)
+}
+
+/** systemd stops the guests without HA first, and then the LRM, which handles the others. */
+async function stopServices(sim: SimCluster, node: SimNode, command: ShutdownCommand) {
+  const { bootedAt } = node
+  const startedAt = sim.clock.now()
+  const isStillStopping = () => node.power === 'stopping' && node.bootedAt === bootedAt
+
+  await stopGuestsAtShutdown({ sim, node })
+  if (isStillStopping()) await sim.ha?.leave(node, command)
+
+  sim.clock.at(Math.max(sim.clock.now() + 1, startedAt + SECONDS.halt), () => {
+    if (!isStillStopping()) return
+    if (!sim.secondsOnWithoutProxy) return halt(sim, node, command)
+
+    node.isProxyStopped = true
+    emit(sim, { kind: 'proxy', node })
+    sim.clock.after(sim.secondsOnWithoutProxy, () => {
+      if (isStillStopping()) halt(sim, node, command)
+    })
+  })
+}
+
+function halt(sim: SimCluster, node: SimNode, command: ShutdownCommand) {
+  logHalt({ sim, node }, command)
+  switchOff(sim, node, 'shutdown')
+  updateMembership(sim, node)
+  if (command === 'reboot') sim.clock.after(SECONDS.reboot - SECONDS.boot, () => powerOn(sim, node))
+}

@@ -1,0 +1,112 @@
+/** The routes of the control API that cause faults of guests, nodes and storages, and make guests busy. */
+
+import { type Context, Hono } from 'hono'
+import { z } from 'zod'
+import { readBody, unknownNode } from './control-input.ts'
+import { shutDown } from './endpoints/nodes/node-power.ts'
+import {
+  crashGuest,
+  freezeOnFullStorage,
+  freezeVm,
+  haltVm,
+  killGuestForMemory,
+  rebootFromInside,
+  shutDownFromInside,
+  vanishGuest,
+} from './faults/guest-faults.ts'
+import { exhaustMemory, hangNetworkCard } from './faults/node-faults.ts'
+import { fillStorage, freeStorage } from './faults/storage-faults.ts'
+import { labState } from './lab-state.ts'
+import { fillFileSystem } from './model/file-systems.ts'
+import { setLoad } from './model/load.ts'
+import { isRunning, nodeByName, type SimCluster, type SimNode } from './model/model.ts'
+
+const GUEST_FAULTS: Record<string, (sim: SimCluster, vmid: number) => void> = {
+  crash: crashGuest,
+  'out-of-memory': killGuestForMemory,
+  poweroff: shutDownFromInside,
+  reboot: rebootFromInside,
+  vanish: vanishGuest,
+  'io-error': freezeVm,
+  'internal-error': haltVm,
+  'full-storage': freezeOnFullStorage,
+}
+
+const NODE_FAULTS: Record<string, (sim: SimCluster, node: SimNode) => void> = {
+  'hung-card': hangNetworkCard,
+  'out-of-memory': exhaustMemory,
+  'power-key': (sim, node) => shutDown(sim, node, 'shutdown', 'power-key'),
+  poweroff: (sim, node) => shutDown(sim, node, 'shutdown', 'shell'),
+  reboot: (sim, node) => shutDown(sim, node, 'reboot', 'shell'),
+}
+
+const chooseFault = (names: string[]) =>
+  z.strictObject({ fault: z.enum(names) }).describe(`{"fault":"${names.join('|')}"}`)
+
+const GuestFault = chooseFault(Object.keys(GUEST_FAULTS))
+const NodeFault = chooseFault(Object.keys(NODE_FAULTS))
+const SpaceChange = z.strictObject({ action: z.enum(['fill', 'free']) }).describe('{"action":"fill|free"}')
+
+const FileSystemChange = z.strictObject({ usedRatio: z.number().min(0).max(1) }).describe('{"usedRatio":0.95}')
+
+const Share = z.number().min(0).max(1).exactOptional()
+const BytesPerSecond = z.number().min(0).max(1e11).exactOptional()
+const LoadChange = z
+  .strictObject({
+    cpu: Share,
+    memory: Share,
+    diskread: BytesPerSecond,
+    diskwrite: BytesPerSecond,
+    netin: BytesPerSecond,
+    netout: BytesPerSecond,
+  })
+  .describe('{"cpu":0.9,"diskwrite":300000000}, or {} for an idle guest')
+
+/** Every POST answers with the new state. */
+export function faultRoutes(sim: SimCluster): Hono {
+  const app = new Hono()
+
+  function onGuest<T>(path: string, schema: z.ZodType<T>, change: (vmid: number, body: T) => void): void {
+    app.post(`/guests/:vmid{[0-9]+}/${path}`, (c) =>
+      carryOut(c, schema, (body) => change(Number(c.req.param('vmid')), body)),
+    )
+  }
+
+  function onNode<T>(path: string, schema: z.ZodType<T>, change: (node: SimNode, body: T, c: Context) => void): void {
+    app.post(`/nodes/:name/${path}`, async (c) => {
+      const name = String(c.req.param('name'))
+      const node = nodeByName(sim, name)
+      if (!node) return c.json(unknownNode(name, sim), 404)
+      return carryOut(c, schema, (body) => change(node, body, c))
+    })
+  }
+
+  async function carryOut<T>(c: Context, schema: z.ZodType<T>, change: (body: T) => void): Promise<Response> {
+    const request = await readBody(c, schema)
+    if ('error' in request) return c.json(request, 400)
+
+    try {
+      change(request.body)
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error
+      const hint = 'GET /api/lab lists the nodes, guests and storages with their states.'
+      return c.json({ error: { code: 'not-possible', says: error.message, hint } }, 409)
+    }
+    return c.json(labState(sim))
+  }
+
+  onGuest('fault', GuestFault, (vmid, { fault }) => GUEST_FAULTS[fault]!(sim, vmid))
+  onGuest('filesystem', FileSystemChange, (vmid, { usedRatio }) => fillFileSystem(sim, vmid, usedRatio))
+  onGuest('load', LoadChange, (vmid, load) => setLoad(sim, vmid, load))
+
+  onNode('fault', NodeFault, (node, { fault }) => {
+    if (!isRunning(node)) throw new RangeError(`${node.name} is not running.`)
+    NODE_FAULTS[fault]!(sim, node)
+  })
+  onNode('storages/:storage', SpaceChange, (node, { action }, c) => {
+    const change = action === 'fill' ? fillStorage : freeStorage
+    change(sim, node, String(c.req.param('storage')))
+  })
+
+  return app
+}

@@ -1,0 +1,350 @@
+/**
+ * The state of the simulation: nodes, and the contents of /etc/pve for each cluster (or single node). Plain data and
+ * functions that read it. model/ has the parts of /etc/pve; endpoints/ and power.ts change the state.
+ *
+ * Times are simulated seconds (clock.ts), sizes bytes.
+ */
+
+import type { Clock } from '../base/clock.ts'
+import type { Random } from '../base/random.ts'
+import type { HaStack } from '../daemons/daemons.ts'
+import type { StatisticsStall } from '../faults/stalled-statistics.ts'
+import type { Journal } from '../logs/journal.ts'
+import type { Intercept } from '../requests/router.ts'
+import type { SchemaVersion } from '../schema/load.ts'
+import type { Matcher, Notifications } from '../system/notifications.ts'
+import type { TaskRecord } from '../system/tasks.ts'
+import type { AccessConfig, Directory } from './access.ts'
+import type { Ceph, CephPackages } from './ceph.ts'
+import type { GuestChange, GuestConfig, GuestProcess, LastSeen } from './guests.ts'
+import { emptyHa, type HaConfig } from './ha.ts'
+import type { Hardware, NetworkInterface } from './hardware.ts'
+import type { Mapping } from './mappings.ts'
+import type { PackageUpdate, UpdatedPackage } from './packages.ts'
+import type { ReplicationJob } from './replication.ts'
+import type { Backing, DiskPool, StorageEntry } from './storages.ts'
+import type { SimUps } from './ups.ts'
+
+/** The address on each link that the cluster has. */
+export type Rings = Partial<Record<`ring${0 | 1 | 2 | 3 | 4 | 5 | 6 | 7}`, string>>
+
+export interface CorosyncNode extends Rings {
+  name: string
+  nodeid: number
+  votes: number
+}
+
+/** corosync.conf; absent on a lone host. */
+export interface Corosync {
+  name: string
+  version: number
+  nodes: CorosyncNode[]
+  /** It has one vote with an even number of nodes, and otherwise one less than there are nodes. */
+  qdevice?: { isConnected: boolean }
+}
+
+interface ClusterLogEntry {
+  uid: number
+  node: string
+  time: number
+  pri: number
+  tag: string
+  pid: number
+  user: string
+  msg: string
+}
+
+/**
+ * The contents of /etc/pve: one object for all nodes of a cluster, one for each single node. A node without quorum reads a
+ * copy from the moment when it lost it (`viewOf`). Plain data, so that it can be cloned.
+ */
+export interface ClusterConfig {
+  corosync?: Corosync
+  storages: Map<string, StorageEntry>
+  guests: Map<number, GuestConfig>
+  access: AccessConfig
+  /** datacenter.cfg as GET /cluster/options shows it. */
+  options: Record<string, string | number>
+  ha: HaConfig
+  /** replication.cfg by the id of the job. */
+  replication?: Map<string, ReplicationJob>
+  mappings?: Mapping[]
+  /** Absent before `pveceph init`. Ceph has its own quorum, so it is never read from a frozen copy. */
+  ceph?: Ceph
+  log: ClusterLogEntry[]
+  /** Backup jobs, by id. */
+  backupJobs: Map<string, Record<string, string | number>>
+  /** notifications.cfg */
+  notifications: Notifications
+  lastSeen: Map<number, LastSeen>
+  /** The last task lists of offline nodes, by node. */
+  lastTasks: Map<string, TaskRecord[]>
+  /** /etc/pve/pve-root-ca.pem: a lone host's own, or the cluster's. */
+  authority: NodeCertificate
+  /** Secret that tickets are signed with; a join replaces the joiner's, which ends its old tickets. */
+  ticketKey: string
+  ticketKeySince: number
+}
+
+export interface NodeCertificate {
+  pem: string
+  key: string
+  /** "AB:CD:…", SHA-256 */
+  fingerprint: string
+  notBefore: number
+  notAfter: number
+  sans: string[]
+}
+
+export type Power = 'on' | 'off' | 'booting' | 'stopping'
+
+export interface SimNode {
+  name: string
+  /** 0 outside of a cluster. */
+  nodeid: number
+  ip: string
+  domain: string
+  power: Power
+  /** Only after a shutdown has it signed off from the others. */
+  offBy?: 'shutdown' | 'cut'
+  /** Nothing switches it on, as with a broken power supply. */
+  staysOff?: boolean
+  /** The system runs, and pveproxy does not listen yet. */
+  isProxyStarting?: boolean
+  /** The system still runs, and pveproxy has ended. */
+  isProxyStopped?: boolean
+  network: 'up' | 'cut'
+  /** Set while the network is cut because the node's card hangs. */
+  cardHangsSince?: number
+  bootedAt: number
+  hardware: Hardware
+  certificate: NodeCertificate
+  /** pveproxy-ssl.pem, which somebody has uploaded or ordered by ACME. */
+  proxyCertificate?: { notAfter: number; acmeDomain?: string }
+  /** The node's next join fails after the vote, before the cluster has a certificate for it. */
+  failsJoin?: boolean
+  /** `/etc/pve/nodes/NAME/pve-ssl.pem` does not exist: the node uses its certificate from before the join, which no member trusts. */
+  lacksCertificate?: boolean
+  /** False until pvestatd has run once: figures are absent and the status is `unknown`. */
+  reporting: boolean
+  /** While pvestatd hangs: what it sent last. */
+  stall?: StatisticsStall
+  /** When it joined, or came back after its statistics had expired. It has none until pvestatd's next update. */
+  unreportedSince?: number
+  /** When a storage was added or enabled for this node, by id. It is `unknown` until pvestatd's next update. */
+  storagesEnabledAt?: Map<string, number>
+  /** When it last sent statistics before it lost power or its network. */
+  lastReportAt?: number
+  /** The shared one of its cluster, or its own. */
+  config: ClusterConfig
+  /** While the node has no quorum: /etc/pve as it was when it lost it. */
+  frozen?: ClusterConfig
+  /** Corosync counts it as online. Follows power and network after the token timeout. */
+  member: boolean
+  /** Corosync on the node itself has noticed that it lost the others. */
+  isolated: boolean
+  /** Set by `pvecm expected`. Corosync never expects fewer votes than are present. */
+  expectedVotes?: number
+  /** pmxcfs is being restarted: no ticket or token can be checked. */
+  restarting?: boolean
+  /** Passwords of the realm pam, which are the node's own. */
+  shadow: Map<string, string>
+  processes: Map<number, GuestProcess>
+  /** File locks that workers hold, by path (guest-locks.ts). */
+  guestLocks?: Map<string, { shared: boolean; holders: number }>
+  /** Backings of its local storages, by storage.cfg id. */
+  local: Map<string, Backing>
+  /** In addition to the thin pool that the installer makes. */
+  pools?: DiskPool[]
+  interfaces: NetworkInterface[]
+  pendingInterfaces?: NetworkInterface[]
+  dns: Record<string, string>
+  /** MAC address for wake-on-LAN, from node.cfg. */
+  wakeonlan?: string
+  /**
+   * Whether each repository of Proxmox is enabled, by a handle such as `enterprise` or `ceph-squid-no-subscription`.
+   * Without this record they are as installed.
+   */
+  repositories?: Partial<Record<string, boolean>>
+  /** Absent before `pveceph install`. */
+  cephPackages?: CephPackages
+  /** Nobody reaches a monitor of Ceph on this node. */
+  blocksCephMonitor?: boolean
+  updates?: PackageUpdate[]
+  /** Oldest first. */
+  updatedPackages?: UpdatedPackage[]
+  /** Set once the node has booted another kernel than that of the installation. */
+  bootedKernel?: string | undefined
+  isAptRunning?: boolean
+  /** Seconds that its clock is ahead. */
+  clockAhead?: number
+  hosts: string
+  timezone: string
+  /** Newest last; running ones included. */
+  tasks: TaskRecord[]
+  nextPid: number
+  /** By systemd unit. Units that are not in it run as installed. */
+  services: Map<string, 'running' | 'stopped'>
+  /** Absent until something is logged. */
+  journal?: Journal
+}
+
+export type SimEvent =
+  | { kind: 'power'; node: SimNode }
+  | { kind: 'network'; node: SimNode }
+  | { kind: 'membership'; node: SimNode }
+  | { kind: 'certificate'; node: SimNode }
+  | { kind: 'proxy'; node: SimNode }
+  | { kind: 'watchdog-reset'; node: SimNode }
+  | { kind: 'guest'; node: SimNode; vmid: number; change: GuestChange }
+  | { kind: 'task'; node: SimNode; task: TaskRecord }
+  /** Proxmox's mails FENCE and SUCCEED, sent by the master `node`. */
+  | { kind: 'fencing'; node: SimNode; fenced: string; acknowledged: boolean }
+
+export interface SimCluster {
+  pve: PveRelease
+  scenario: string
+  clock: Clock
+  random: Random
+  /** Shuffles the answers. Without it `random` does, and then each read changes the MAC addresses of later guests. */
+  hashOrder?: Random
+  nodes: SimNode[]
+  /** Disk arrays and NAS servers, by `backingKey`. They exist whether or not a storage.cfg names them. */
+  shared: Map<string, Backing>
+  /** LDAP and Active Directory servers, by address. */
+  directories: Map<string, Directory>
+  /** Called for each event. */
+  listeners: Set<(event: SimEvent) => void>
+  /** As in Proxmox, a node that boots has no API until it has quorum, for 84 seconds at most. */
+  proxyAwaitsQuorum?: boolean
+  /** For how long a node that shuts down stays on without its API. Real ones did for 7 to 9 seconds. */
+  secondsOnWithoutProxy?: number
+  /** Absent if the HA daemons do not run. */
+  ha?: HaStack
+  /** Absent unless `startUps` has given the cluster one. */
+  ups?: SimUps
+  /** Lets tests delay, refuse or lose calls. */
+  intercept?: Intercept
+}
+
+interface PveRelease {
+  version: SchemaVersion
+  /** As GET /version says it. */
+  full: string
+  repoid: string
+}
+
+export const RELEASES: Record<SchemaVersion, PveRelease> = {
+  '7.2': { version: '7.2', full: '7.2-11', repoid: 'b76d3178' },
+  '8.4': { version: '8.4', full: '8.4.14', repoid: 'b502d23c55afcba1' },
+  '9.2': { version: '9.2', full: '9.2.11', repoid: '14a22df35955d97d' },
+}
+
+/** Proxmox VE 9 has HA rules instead of groups, and other keys in several answers. */
+export const isPve9 = ({ pve }: SimCluster) => pve.version === '9.2'
+
+/** The node that executes a call or a task. */
+export interface NodeContext {
+  sim: SimCluster
+  node: SimNode
+}
+
+export const emit = (sim: SimCluster, event: SimEvent) => {
+  for (const listener of [...sim.listeners]) listener(event)
+}
+
+export const nodeByName = (sim: SimCluster, name: string) => sim.nodes.find((node) => node.name === name)
+
+/** /etc/pve as this node reads it. */
+export const viewOf = (node: SimNode): ClusterConfig => node.frozen ?? node.config
+
+/** All nodes of the same cluster, online or not, in the order of corosync.conf; for a single node only itself. */
+export function clusterNodes(sim: SimCluster, node: SimNode): SimNode[] {
+  const corosync = viewOf(node).corosync
+  if (!corosync) return [node]
+  return corosync.nodes.flatMap(({ name }) => nodeByName(sim, name) ?? [])
+}
+
+/** Whether corosync on `viewer` shows `other` as online. */
+export function seesOnline(viewer: SimNode, other: SimNode): boolean {
+  if (viewer === other) return true
+  return !viewer.isolated && viewer.member && other.member && viewer.config === other.config
+}
+
+/** Whether the node has quorum, so that it can write to /etc/pve. A single node always has it. */
+export function isQuorate(sim: SimCluster, node: SimNode): boolean {
+  const corosync = viewOf(node).corosync
+  if (!corosync) return true
+
+  let votes = 0
+  let expected = 0
+  for (const entry of corosync.nodes) {
+    expected += entry.votes
+    const other = nodeByName(sim, entry.name)
+    if (other && seesOnline(node, other)) votes += entry.votes
+  }
+
+  if (corosync.qdevice) {
+    const deviceVotes = corosync.nodes.length % 2 === 0 ? 1 : corosync.nodes.length - 1
+    expected += deviceVotes
+    if (corosync.qdevice.isConnected && !node.isolated) votes += deviceVotes
+  }
+
+  if (node.expectedVotes !== undefined) expected = Math.max(node.expectedVotes, votes)
+  return votes >= Math.floor(expected / 2) + 1
+}
+
+/** Whether `from` can reach `to` over the network now. */
+export function reaches(from: SimNode, to: SimNode): boolean {
+  if (from === to) return true
+  return from.network === 'up' && to.network === 'up' && isRunning(to)
+}
+
+/** Whether the node's system runs. */
+export const isRunning = (node: SimNode) => node.power === 'on' || node.power === 'stopping'
+
+export const lacksProxy = (node: SimNode): boolean => node.isProxyStarting === true || node.isProxyStopped === true
+
+/** The next free process id of a node, for guests and tasks. */
+export function takePid(node: SimNode): number {
+  node.nextPid += 1
+  return node.nextPid
+}
+
+/** Every installation sends all notifications to root by mail. */
+const defaultMatcher: Matcher = {
+  name: 'default-matcher',
+  disable: false,
+  mode: 'all',
+  invert: false,
+  severities: [],
+  fields: [],
+  targets: ['mail-to-root'],
+}
+
+export function emptyConfig(initial: { ticketKey: string; now: number; authority: NodeCertificate }): ClusterConfig {
+  return {
+    storages: new Map(),
+    guests: new Map(),
+    access: { users: new Map(), groups: new Map(), roles: new Map(), acl: [], pools: new Map(), realms: new Map() },
+    options: {},
+    ha: emptyHa(),
+    log: [],
+    backupJobs: new Map(),
+    notifications: { webhooks: new Map(), matchers: new Map([[defaultMatcher.name, defaultMatcher]]) },
+    lastSeen: new Map(),
+    lastTasks: new Map(),
+    authority: initial.authority,
+    ticketKey: initial.ticketKey,
+    ticketKeySince: initial.now,
+  }
+}
+
+const KEPT_LOG_LINES = 500
+
+/** Adds a line to the cluster log, newest last; pmxcfs forgets old ones by size. */
+export function logToCluster(config: ClusterConfig, entry: Omit<ClusterLogEntry, 'uid'>) {
+  const lastUid = config.log.findLast((line) => line.node === entry.node)?.uid ?? 0
+  config.log.push({ uid: lastUid + 1, ...entry })
+  if (config.log.length > KEPT_LOG_LINES) config.log.shift()
+}

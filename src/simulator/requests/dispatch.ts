@@ -1,0 +1,143 @@
+/**
+ * Handles an API call in the same order as Proxmox: login, path, permissions, forwarding to another node, parameters, then
+ * the endpoint's handler. Order and texts: test/recordings/err.jsonl.gz, limited.jsonl.gz, failover.jsonl.gz.
+ */
+import { badParams, forbidden, PveFault } from '../base/fault.ts'
+import type { SimCluster, SimNode } from '../model/model.ts'
+import { clusterNodes, lacksProxy, nodeByName, reaches, viewOf } from '../model/model.ts'
+import type { EndpointFacts, PveSchema } from '../schema/facts.ts'
+import { findEndpoint, mergeParams, verifyParams } from '../schema/verify.ts'
+import { inHashOrder } from './hash-order.ts'
+import { authenticate, type Credentials, tokenFrom } from './login.ts'
+import { type Auth, authoriseEndpoint } from './permissions.ts'
+import { type Method, makeContext, type Reply, type Routes } from './router.ts'
+import { type Sent, toReply } from './wire.ts'
+
+export interface Api {
+  sim: SimCluster
+  schema: PveSchema
+  routes: Routes
+}
+
+export interface Call {
+  method: Method
+  path: string
+  credentials: Credentials
+}
+
+const CALLS_WITHOUT_LOGIN = new Set([
+  'POST /access/ticket',
+  'GET /access/ticket',
+  'GET /access/domains',
+  'POST /access/openid/auth-url',
+])
+
+/** Paths of Proxmox VE 7.2, and their later names. */
+const RENAMED_PATHS: Record<string, string> = {
+  '/nodes/{node}/ceph/config': '/nodes/{node}/ceph/cfg/raw',
+  '/nodes/{node}/ceph/pools': '/nodes/{node}/ceph/pool',
+  '/nodes/{node}/ceph/pools/{name}': '/nodes/{node}/ceph/pool/{name}',
+}
+
+/** Undefined for calls that need no login. Throws 401 after three seconds, as Proxmox does. */
+export async function identify({ sim }: Api, entry: SimNode, call: Call): Promise<Auth | undefined> {
+  if (CALLS_WITHOUT_LOGIN.has(`${call.method} ${call.path}`)) return undefined
+  try {
+    return authenticate({ sim, node: entry }, call.method, call.credentials)
+  } catch (error) {
+    await sim.clock.pause(3)
+    throw error
+  }
+}
+
+/** Throws `PveFault` with Proxmox's status and text if the call is refused. */
+export async function dispatch(
+  api: Api,
+  entry: SimNode,
+  call: Call,
+  auth: Auth | undefined,
+  sent: Sent,
+): Promise<Reply> {
+  const { sim } = api
+  const found = findEndpoint(api.schema, call.method, call.path)
+  const handler = found && api.routes[`${call.method} ${RENAMED_PATHS[found.template] ?? found.template}`]
+  if (!found || !handler) {
+    throw new PveFault(501, `Method '${call.method} ${call.path || '/'}' not implemented`)
+  }
+
+  const { facts } = found
+  const merged = mergeParams(found.pathParams, sent.params)
+  if (!merged.ok) throw badParams(merged.errors)
+
+  checkToken(facts, call)
+  checkRights(entry, auth, sim.clock.now(), facts, merged.given)
+
+  const node = await findTargetNode(sim, entry, facts, merged.given)
+  const verified = verifyParams(facts, merged.given, sent.encoding)
+  if (!verified.ok) throw badParams(verified.errors)
+
+  const nobody = { userid: '' }
+  const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? nobody })
+  const reply = toReply(await handler(sent.upload ? { ...context, upload: sent.upload } : context))
+  return call.method === 'GET' ? inHashOrder(found.template, reply, sim.hashOrder ?? sim.random) : reply
+}
+
+function checkToken(facts: EndpointFacts, { path, credentials }: Call) {
+  if (facts.allowToken || tokenFrom(credentials.authorization) === undefined) return
+  throw forbidden(`URI '${path}' not available with API token, need proper ticket.\n`)
+}
+
+function checkRights(
+  entry: SimNode,
+  auth: Auth | undefined,
+  now: number,
+  facts: EndpointFacts,
+  given: Record<string, unknown>,
+) {
+  if (auth) return authoriseEndpoint(viewOf(entry), auth, now, facts.permissions, given)
+  if (facts.permissions?.user !== 'world') throw forbidden('user != null')
+}
+
+/** The node that handles the call. Throws like pveproxy if it cannot be reached. */
+async function findTargetNode(
+  sim: SimCluster,
+  entry: SimNode,
+  facts: EndpointFacts,
+  given: Record<string, unknown>,
+): Promise<SimNode> {
+  const name = facts.proxyTo === undefined ? undefined : String(given[facts.proxyTo] ?? '')
+  if (name === undefined || name === 'localhost' || name === entry.name) return entry
+
+  const node = clusterNodes(sim, entry).find((member) => member.name === name)
+  if (!node) throw await notAMemberFault(sim, entry, name)
+  if (!reaches(entry, node) || lacksProxy(node)) throw await unreachableFault(sim, entry, node)
+  if (node.lacksCertificate) throw untrustedFault()
+  return node
+}
+
+/** A name in /etc/hosts that is no member leads to a host whose certificate is not trusted. */
+async function notAMemberFault(sim: SimCluster, entry: SimNode, name: string): Promise<PveFault> {
+  if (!isNodeName(name)) return badParams({ node: 'invalid format - value does not look like a valid node name\n' })
+
+  const host = nodeByName(sim, name.toLowerCase())
+  if (!host || !entry.hosts.includes(` ${host.name}\n`)) {
+    const why = `failed to get address info for: ${name}: Name or service not known`
+    return new PveFault(500, `hostname lookup '${name}' failed - ${why}`)
+  }
+
+  if (!reaches(entry, host)) return unreachableFault(sim, entry, host)
+  return untrustedFault()
+}
+
+const untrustedFault = () => new PveFault(596, 'error:0A000086:SSL routines::certificate verify failed', { bare: true })
+
+const isNodeName = (name: string) => /^[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?$/.test(name)
+
+async function unreachableFault(sim: SimCluster, entry: SimNode, node: SimNode): Promise<PveFault> {
+  const isConnected = entry.network === 'up' && node.network === 'up'
+  if (isConnected && lacksProxy(node)) return new PveFault(595, 'Connection refused', { bare: true })
+
+  const isKnownToBeOff = isConnected && node.offBy === 'shutdown'
+  if (!isKnownToBeOff) await sim.clock.pause(3)
+  return new PveFault(595, 'No route to host', { bare: true })
+}

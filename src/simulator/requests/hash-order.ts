@@ -1,0 +1,128 @@
+/**
+ * Perl returns the keys of a hash in a new order in each process, and so does Proxmox wherever it does not sort them. The
+ * handlers answer in the order of the model; this file shuffles their answers.
+ */
+import type { Random } from '../base/random.ts'
+import { type Json, Reply } from './router.ts'
+
+type Row = Record<string, Json | undefined>
+type Shuffle = (data: Json, random: Random) => Json
+
+const rows: Shuffle = (data, random) => (Array.isArray(data) ? random.shuffle(data) : data)
+
+const commaList: Shuffle = (data, random) =>
+  typeof data === 'string' ? random.shuffle(data.split(',')).join(',') : data
+
+/** Shuffles a field of an object, or of each row of a list. */
+function field(name: string, shuffle: Shuffle): Shuffle {
+  const inRow: Shuffle = (data, random) => {
+    if (Array.isArray(data)) return data.map((row) => inRow(row, random))
+    if (!isRow(data) || data[name] === undefined) return data
+    return { ...data, [name]: shuffle(data[name], random) }
+  }
+  return inRow
+}
+
+/** The matching rows change places with each other, and all other rows stay where they are. */
+const rowsWhere =
+  (matches: (row: Row) => boolean): Shuffle =>
+  (data, random) => {
+    const all = data as Row[]
+    const shuffled = random.shuffle(all.filter(matches))
+    return all.map((row) => (matches(row) ? shuffled.pop()! : row))
+  }
+
+const rowsOfType = (type: string): Shuffle => rowsWhere((row) => row.type === type)
+const snapshots = rowsWhere((row) => row.name !== 'current')
+
+/** The rows of each node stay together and in their order. */
+const blocksOfNodes: Shuffle = (data, random) => {
+  const all = data as Row[]
+  const nodes = random.shuffle([...new Set(all.map((row) => row.node))])
+  return nodes.flatMap((node) => all.filter((row) => row.node === node))
+}
+
+const content = field('content', commaList)
+const nodes = field('nodes', commaList)
+
+/**
+ * What Proxmox builds from a hash without sorting it, by the path of the GET call. All other lists are sorted or have an order
+ * with a meaning: users, pools, disks, volumes, HA rules, the HA status, backup and replication jobs, tasks, logs and histories.
+ */
+const UNSORTED: Record<string, Shuffle[]> = {
+  '/access/acl': [rows],
+  '/access/domains': [rows],
+  '/access/groups': [rows],
+  '/access/groups/{groupid}': [field('members', rows)],
+  '/access/roles': [rows],
+  '/access/users/{userid}/token': [rows],
+  '/cluster/backup-info/not-backed-up': [rows],
+  '/cluster/backup/{id}/included_volumes': [field('children', rows)],
+  '/cluster/ha/groups': [rows, nodes],
+  '/cluster/ha/groups/{group}': [nodes],
+  '/cluster/ha/resources': [rows],
+  '/cluster/mapping/dir': [rows],
+  '/cluster/mapping/pci': [rows],
+  '/cluster/mapping/usb': [rows],
+  '/cluster/resources': [rowsOfType('node'), rowsOfType('storage'), content],
+  '/cluster/status': [rowsOfType('node')],
+  '/cluster/tasks': [blocksOfNodes],
+  '/nodes': [rows],
+  '/nodes/{node}/aplinfo': [rows],
+  '/nodes/{node}/apt/update': [rows],
+  '/nodes/{node}/ceph/mgr': [rows],
+  '/nodes/{node}/ceph/mon': [rows],
+  '/nodes/{node}/disks/lvmthin': [rows],
+  '/nodes/{node}/lxc': [rows],
+  '/nodes/{node}/lxc/{vmid}/pending': [rows],
+  '/nodes/{node}/lxc/{vmid}/snapshot': [snapshots],
+  '/nodes/{node}/network': [rows],
+  '/nodes/{node}/qemu': [rows],
+  '/nodes/{node}/qemu/{vmid}/cloudinit': [rows],
+  '/nodes/{node}/qemu/{vmid}/feature': [field('nodes', rows)],
+  '/nodes/{node}/qemu/{vmid}/migrate': [
+    field('allowed_nodes', rows),
+    field('local_disks', rows),
+    field('local_resources', rows),
+  ],
+  '/nodes/{node}/qemu/{vmid}/pending': [rows],
+  '/nodes/{node}/qemu/{vmid}/snapshot': [snapshots],
+  '/nodes/{node}/scan/lvm': [rows],
+  '/nodes/{node}/scan/lvmthin': [rows],
+  '/nodes/{node}/storage': [rows, content],
+  '/nodes/{node}/storage/{storage}/status': [content],
+  '/pools/{poolid}': [field('members', content)],
+  '/storage': [rows, content, nodes],
+  '/storage/{storage}': [content, nodes],
+}
+
+/** The answer to a GET call, with its unsorted lists and the keys of all its objects in a new order. */
+export function inHashOrder(template: string, reply: Reply, random: Random): Reply {
+  if (reply.text !== undefined) return reply
+
+  let { data } = reply
+  for (const shuffle of UNSORTED[template] ?? []) data = shuffle(data, random)
+  return new Reply(shuffleKeys(data, random), reply.extra)
+}
+
+function shuffleKeys(data: Json, random: Random): Json {
+  // Objects of the same size share one permutation, because a new one for each of 10,000 guests takes several times as long.
+  const permutationBySize: number[][] = []
+
+  function visit(value: Json): Json {
+    if (Array.isArray(value)) return value.map(visit)
+    if (!isRow(value)) return value
+
+    const keys = Object.keys(value)
+    permutationBySize[keys.length] ??= random.shuffle([...keys.keys()])
+    const shuffled: Row = {}
+    for (const index of permutationBySize[keys.length]!) {
+      const key = keys[index]!
+      if (value[key] !== undefined) shuffled[key] = visit(value[key])
+    }
+    return shuffled
+  }
+  return visit(data)
+}
+
+const isRow = (value: Json): value is Row => typeof value === 'object' && value !== null && !Array.isArray(value)

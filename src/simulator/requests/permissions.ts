@@ -1,0 +1,257 @@
+/**
+ * What a user or token may do: ACLs with propagation, roles, pools, tokens with separated privileges.
+ * Rules: pve-docs, chapter "User Management", section "Permission Management"; texts: test/recordings/limited.jsonl.gz.
+ */
+
+import { badParams, forbidden } from '../base/fault.ts'
+import { splitList } from '../base/properties.ts'
+import type { AclEntry, User } from '../model/access.ts'
+import type { ClusterConfig } from '../model/model.ts'
+import type { EndpointFacts } from '../schema/facts.ts'
+import { taskOwner } from '../system/tasks.ts'
+
+/** The caller: a user with a ticket, or one of the user's tokens. */
+export interface Auth {
+  userid: string
+  tokenid?: string | undefined
+}
+
+const ROOT = 'root@pam'
+
+/** `root@pam` or `root@pam!bot`. */
+export const authId = ({ userid, tokenid }: Auth) => taskOwner({ user: userid, tokenid })
+
+/** Privileges on a path; the value says whether they also apply below it. */
+export type Privileges = Map<string, boolean>
+
+/** The path as ACLs spell it; undefined if it cannot be one. */
+export function normalizePath(path: string): string | undefined {
+  const clean = path.replace(/\/+/g, '/').replace(/(?<=.)\/$/, '')
+  return /^\/([\w.\-@]+(\/[\w.\-@]+)*)?$/.test(clean) ? clean : undefined
+}
+
+/** One of these privileges allows to change the ACL of a path. */
+export function privilegesToModify(path: string): string[] {
+  const [, area = ''] = /^\/(storage|vms|pool)\/./.exec(path) ?? []
+  const areaPrivilege = { storage: 'Datastore.Allocate', vms: 'VM.Allocate', pool: 'Pool.Allocate' }[area]
+  return areaPrivilege ? ['Permissions.Modify', areaPrivilege] : ['Permissions.Modify']
+}
+
+/** `/vms/100` → `/`, `/vms`, `/vms/100`. */
+const withParents = (path: string) => {
+  const parts = path.split('/').filter((part) => part !== '')
+  return ['/', ...parts.map((_, i) => `/${parts.slice(0, i + 1).join('/')}`)]
+}
+
+/** Role → whether it also applies below the path. */
+type RoleMap = Map<string, boolean>
+
+/** A user or token in the ACL. Tokens are in no group. */
+interface Subject {
+  type: 'user' | 'token'
+  id: string
+  groups: string[]
+}
+
+/** The role NoAccess cancels all others. */
+function toRoleMap(entries: AclEntry[]): RoleMap {
+  const roles: RoleMap = new Map(entries.map((entry) => [entry.roleid, entry.propagate]))
+  return roles.has('NoAccess') ? new Map([['NoAccess', true]]) : roles
+}
+
+/** Entries of a deeper path replace inherited ones, and a user's own entries replace those of the groups. */
+function rolesOn(config: ClusterConfig, path: string, { type, id, groups }: Subject): RoleMap {
+  let roles: RoleMap = new Map()
+  for (const parent of withParents(path)) {
+    const entries = config.access.acl.filter((entry) => entry.path === parent && (parent === path || entry.propagate))
+    const directEntries = entries.filter((entry) => entry.type === type && entry.ugid === id)
+    const groupEntries = entries.filter((entry) => entry.type === 'group' && groups.includes(entry.ugid))
+
+    if (directEntries.length > 0) roles = toRoleMap(directEntries)
+    else if (groupEntries.length > 0) roles = toRoleMap(groupEntries)
+  }
+  return roles
+}
+
+/** The pool of a guest or storage: permissions on the pool apply to its members. */
+function poolPath(config: ClusterConfig, path: string): string | undefined {
+  const [, kind, id = ''] = /^\/(vms|storage)\/([^/]+)$/.exec(path) ?? []
+  if (kind === undefined) return undefined
+  const pools = [...config.access.pools.values()]
+  const pool = pools.find(({ vmids, storages }) => (kind === 'vms' ? vmids.has(Number(id)) : storages.has(id)))
+  return pool && `/pool/${pool.poolid}`
+}
+
+function subjectPrivileges(config: ClusterConfig, path: string, subject: Subject): Privileges {
+  let roles = rolesOn(config, path, subject)
+  const pool = poolPath(config, path)
+  const poolRoles: RoleMap = pool === undefined ? new Map() : rolesOn(config, pool, subject)
+  if (poolRoles.size > 0) roles = roles.has('NoAccess') ? poolRoles : new Map([...roles, ...poolRoles])
+
+  const privileges: Privileges = new Map()
+  for (const [role, propagate] of roles) {
+    for (const priv of config.access.roles.get(role) ?? []) {
+      privileges.set(priv, propagate || (privileges.get(priv) ?? false))
+    }
+  }
+  return privileges
+}
+
+function userPrivileges(config: ClusterConfig, { userid, groups }: User, path: string): Privileges {
+  if (userid !== ROOT) return subjectPrivileges(config, path, { type: 'user', id: userid, groups })
+  return new Map([...(config.access.roles.get('Administrator') ?? [])].map((priv) => [priv, true]))
+}
+
+/** Privileges on one path; none for disabled or expired users and tokens. */
+export function privilegesOn(config: ClusterConfig, auth: Auth, now: number, path: string): Privileges {
+  const user = config.access.users.get(auth.userid)
+  if (path === '' || !user || !isValid(user, now)) return new Map()
+
+  const ofUser = userPrivileges(config, user, path)
+  if (auth.tokenid === undefined) return ofUser
+
+  const token = user.tokens.get(auth.tokenid)
+  if (!token) return new Map()
+  if (!token.privsep) return ofUser
+
+  // A token with separated privileges has only those that its user has too.
+  const ofToken = subjectPrivileges(config, path, { type: 'token', id: authId(auth), groups: [] })
+  const common: Privileges = new Map()
+  for (const [priv, propagatesForToken] of ofToken) {
+    const propagatesForUser = ofUser.get(priv)
+    if (propagatesForUser !== undefined) common.set(priv, propagatesForToken && propagatesForUser)
+  }
+  return common
+}
+
+/** Whether a user or token is enabled and has not expired. */
+export const isValid = ({ expire, enable }: { expire: number; enable?: boolean }, now: number) =>
+  enable !== false && (expire === 0 || expire > now)
+
+/** True if the caller has all the privileges on the path. */
+export function hasPrivileges(config: ClusterConfig, auth: Auth, now: number, path: string, privs: string[]): boolean {
+  const granted = privilegesOn(config, auth, now, path)
+  return privs.every((priv) => granted.has(priv))
+}
+
+/** Throws 403 `Permission check failed (PATH, PRIV)`. */
+export function authorise(
+  config: ClusterConfig,
+  auth: Auth,
+  now: number,
+  path: string,
+  privs: string[],
+  options: { any?: boolean } = {},
+) {
+  const granted = privilegesOn(config, auth, now, path)
+  const missing = privs.filter((priv) => !granted.has(priv))
+  if (options.any && missing.length === privs.length) throw forbidden(`${path}, ${privs.join('|')}`)
+  if (!options.any && missing.length > 0) throw forbidden(`${path}, ${missing[0]}`)
+}
+
+type RawParams = Record<string, unknown>
+
+/** Applies the permissions that the schema gives for an endpoint, before its parameters are verified. Throws 403. */
+export function authoriseEndpoint(
+  config: ClusterConfig,
+  auth: Auth,
+  now: number,
+  facts: EndpointFacts['permissions'],
+  params: RawParams,
+) {
+  if (authId(auth) === ROOT || facts?.user !== undefined) return
+  if (!facts?.check) throw forbidden('user != root@pam')
+  runCheck({ config, auth, now, params }, facts.check)
+}
+
+interface CheckScope {
+  config: ClusterConfig
+  auth: Auth
+  now: number
+  params: RawParams
+}
+
+/** The schema writes a check as a list of its kind and its arguments, such as `['perm', '/vms/{vmid}', ['VM.Audit']]`. */
+function runCheck(scope: CheckScope, [kind, ...args]: readonly unknown[]): void {
+  switch (kind) {
+    case 'and':
+      for (const check of args) runCheck(scope, check as unknown[])
+      break
+    case 'or':
+      if (!args.some((check) => passes(scope, check as unknown[]))) throw forbidden('')
+      break
+    case 'perm':
+      checkPath(scope, args)
+      break
+    case 'perm-modify':
+      checkAclPath(scope, resolvePath(String(args[0]), scope.params))
+      break
+    case 'userid-param':
+      checkUserParam(scope, String(args[0]))
+      break
+    case 'userid-group':
+      checkUserGroups(scope, args[0] as string[], parseOptionPairs(args.slice(1)))
+      break
+    default:
+      throw forbidden('')
+  }
+}
+
+function passes(scope: CheckScope, check: unknown[]): boolean {
+  try {
+    runCheck(scope, check)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** `['any', 1]` → `{ any: 1 }` */
+const parseOptionPairs = (pairs: unknown[]): Record<string, unknown> =>
+  Object.fromEntries(pairs.flatMap((key, i) => (i % 2 === 0 ? [[String(key), pairs[i + 1]]] : [])))
+
+const resolvePath = (template: string, params: RawParams) =>
+  normalizePath(template.replace(/\{(\w+)\}/g, (_, name: string) => String(params[name] ?? ''))) ?? ''
+
+function checkPath({ config, auth, now, params }: CheckScope, [template, privs, ...pairs]: unknown[]) {
+  const options = parseOptionPairs(pairs)
+  if (options.require_param !== undefined && params[String(options.require_param)] === undefined) throw forbidden('')
+  authorise(config, auth, now, resolvePath(String(template), params), privs as string[], { any: options.any === 1 })
+}
+
+function checkAclPath({ config, auth, now }: CheckScope, path: string) {
+  if (path === '') return authorise(config, auth, now, '/access', ['Permissions.Modify'])
+  authorise(config, auth, now, path, privilegesToModify(path), { any: true })
+}
+
+function checkUserParam({ config, auth, now, params }: CheckScope, requirement: string) {
+  const userid = String(params.userid ?? '')
+  if (requirement === 'self') {
+    if (userid !== authId(auth)) throw forbidden('')
+    return
+  }
+
+  const realm = /@([^@]+)$/.exec(userid)?.[1]
+  if (realm === undefined) {
+    throw badParams({ userid: `invalid format - value '${userid}' does not look like a valid user name\n` })
+  }
+  authorise(config, auth, now, `/access/realm/${realm}`, [requirement])
+}
+
+/** Passes with one of `privs` on all groups, or on a group that the user in `userid` is in or will be in. */
+function checkUserGroups({ config, auth, now, params }: CheckScope, privs: string[], options: Record<string, unknown>) {
+  const hasAnyOn = (path: string) => privs.some((priv) => hasPrivileges(config, auth, now, path, [priv]))
+  if (hasAnyOn('/access/groups')) return
+
+  const allowedGroups = [...config.access.groups.keys()].filter((group) => hasAnyOn(`/access/groups/${group}`))
+  if (options.groups_param !== undefined) {
+    const requestedGroups = splitList(params.groups)
+    if (requestedGroups.length === 0) throw forbidden(`/access/groups, ${privs.join(', ')}`)
+    const missing = requestedGroups.find((group) => !allowedGroups.includes(group))
+    if (missing !== undefined) throw forbidden(`/access/groups/${missing}, ${privs.join(', ')}`)
+  }
+
+  if (options.groups_param === 'create') return
+  const groups = config.access.users.get(String(params.userid ?? ''))?.groups ?? []
+  if (!groups.some((group) => allowedGroups.includes(group))) throw forbidden('')
+}

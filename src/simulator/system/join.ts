@@ -1,0 +1,308 @@
+/**
+ * Creates a cluster, joins nodes to it and removes them. Texts and times: test/recordings/{cluster,join,delnode}.jsonl.gz
+ * and trace-join-*.json.gz.
+ */
+import { fail, PveFault } from '../base/fault.ts'
+import {
+  type CorosyncNode,
+  emit,
+  isQuorate,
+  nodeByName,
+  type Rings,
+  reaches,
+  type SimCluster,
+  type SimNode,
+} from '../model/model.ts'
+import { forgetExpectedVotes } from './paste.ts'
+import { makeNodeCertificate } from './pki.ts'
+import type { TaskHandle } from './tasks.ts'
+
+const STEP_SECONDS = {
+  keys: 1,
+  /** The restart of pmxcfs and corosync. */
+  restart: 2,
+  login: 1.2,
+  request: 0.4,
+  stop: 1.5,
+  /** Until the other nodes see the new member. */
+  quorum: 7,
+  certificate: 1.5,
+}
+
+export const LINK_NUMBERS = [0, 1, 2, 3, 4, 5, 6, 7] as const
+
+/** The parameters `link0` to `link7` that were given, by their number. */
+export type Links = ReadonlyMap<number, string>
+
+/** A link is written as `10.0.0.1` or as `address=10.0.0.1,priority=5`. */
+const parseLinkAddress = (link: string): string => /(?:^|,)(?:address=)?([^,=]+)/.exec(link)?.[1] ?? link
+
+const toRings = (links: Links): Rings =>
+  Object.fromEntries([...links].map(([number, link]) => [`ring${number}`, parseLinkAddress(link)]))
+
+export const listLinkNumbers = (entry: Rings | undefined) =>
+  LINK_NUMBERS.filter((number) => entry?.[`ring${number}`] !== undefined)
+
+/** The task of `POST /cluster/config`. Proxmox does not check that the address of the link is the node's own. */
+export async function createCluster(
+  sim: SimCluster,
+  node: SimNode,
+  task: TaskHandle,
+  request: { links: Links; name: string; nodeid: number; votes: number },
+) {
+  task.log('Corosync Cluster Engine Authentication key generator.')
+  task.log('Gathering 2048 bits for key from /dev/urandom.')
+  task.log('Writing corosync key to /etc/corosync/authkey.')
+  await task.sleep(STEP_SECONDS.keys)
+
+  // Link 0 has a default only if no link is given at all.
+  const rings = request.links.size > 0 ? toRings(request.links) : { ring0: node.ip }
+  const member = { name: node.name, nodeid: request.nodeid, votes: request.votes, ...rings }
+  node.config.corosync = { name: request.name, version: 1, nodes: [member] }
+  node.nodeid = request.nodeid
+
+  task.log('Writing corosync config to /etc/pve/corosync.conf')
+  task.log('Restart corosync and cluster filesystem')
+  node.restarting = true
+  try {
+    await task.sleep(STEP_SECONDS.restart)
+  } finally {
+    delete node.restarting
+  }
+  emit(sim, { kind: 'membership', node })
+}
+
+/** The reasons why a node cannot join a cluster, as lines of the task log. */
+function findJoinErrors(node: SimNode, links: Links): string[] {
+  const isInCluster = node.config.corosync !== undefined
+  const errors: string[] = []
+
+  if (isInCluster) {
+    errors.push("* authentication key '/etc/corosync/authkey' already exists")
+    errors.push("* cluster config '/etc/pve/corosync.conf' already exists")
+  }
+  if (node.config.guests.size > 0) errors.push('* this host already contains virtual guests')
+  if (isInCluster) errors.push('* corosync is already running, is this node already in a cluster?!')
+
+  const localAddresses = node.interfaces.map(({ address }) => String(address ?? ''))
+  for (const [number, link] of links) {
+    const address = parseLinkAddress(link)
+    if (localAddresses.includes(address)) continue
+    errors.push(`* link${number}: cannot use IP '${address}', not found on local node!\n`)
+  }
+  return errors
+}
+
+interface JoinRequest {
+  links: Links
+  hostname: string
+  fingerprint: string
+  password: string
+  nodeid: number | undefined
+  votes: number
+}
+
+/** The task of `POST /cluster/config/join` on the joining node. */
+export async function joinCluster(sim: SimCluster, node: SimNode, task: TaskHandle, request: JoinRequest) {
+  const errors = findJoinErrors(node, request.links)
+  if (errors.length > 0) {
+    task.log('detected the following error(s):')
+    task.log(errors.join('\n'))
+    throw fail('Check if node may join a cluster failed!')
+  }
+
+  const member = await login(sim, node, task, request)
+  task.log('check cluster join API version')
+  if (request.links.size === 0) {
+    task.log(`No cluster network links passed explicitly, fallback to local node IP '${node.ip}'`)
+  }
+
+  task.log('Request addition of this node')
+  await task.sleep(STEP_SECONDS.request)
+  try {
+    addMember(sim, member, {
+      name: node.name,
+      nodeid: request.nodeid,
+      votes: request.votes,
+      links: request.links,
+      fallbackIp: node.ip,
+    })
+  } catch (error) {
+    if (!(error instanceof PveFault)) throw error
+    task.log(`An error occurred on the cluster node: ${error.message.trim()}`)
+    throw fail('Cluster join aborted!')
+  }
+
+  task.log('Join request OK, finishing setup locally')
+  task.log('stopping pve-cluster service')
+  await task.sleep(STEP_SECONDS.stop)
+  await replaceConfig(sim, node, member, task)
+}
+
+/** Logs in to the cluster as root, and returns the member that answered. */
+async function login(sim: SimCluster, node: SimNode, task: TaskHandle, request: JoinRequest): Promise<SimNode> {
+  task.log(`Establishing API connection with host '${request.hostname}'`)
+  await task.sleep(STEP_SECONDS.login)
+
+  const member = sim.nodes.find((other) => other.ip === request.hostname || other.name === request.hostname)
+  if (!member || !reaches(node, member)) {
+    await task.sleep(3)
+    throw fail(`500 Can't connect to ${request.hostname}:8006 (No route to host)`)
+  }
+
+  const { fingerprint } = member.certificate
+  if (fingerprint !== request.fingerprint.toUpperCase()) throw fail(`fingerprint '${fingerprint}' not verified, abort!`)
+  if (member.shadow.get('root@pam') !== request.password) throw fail('401 authentication failure')
+  if (member.config.access.users.get('root@pam')?.tfa) {
+    throw fail('TFA-enabled login currently works only with a TTY.')
+  }
+
+  task.log('Login succeeded.')
+  return member
+}
+
+interface NewMember {
+  name: string
+  nodeid: number | undefined
+  votes: number
+  links: Links
+  /** The parameter `new_node_ip`. */
+  fallbackIp: string | undefined
+}
+
+/** A new node must have exactly the links of the cluster. Without any, its own address serves for a single link. */
+function chooseRings(nodes: readonly CorosyncNode[], node: Pick<NewMember, 'name' | 'links' | 'fallbackIp'>): Rings {
+  const addresses = [...node.links.values()].map(parseLinkAddress)
+  for (const other of nodes.filter(({ name }) => name !== node.name)) {
+    for (const number of listLinkNumbers(other)) {
+      const address = other[`ring${number}`]!
+      if (!addresses.includes(address)) continue
+      throw fail(`corosync: address '${address}' already used on link ring${number}_addr by node '${other.name}'`)
+    }
+  }
+
+  const clusterLinks = listLinkNumbers(nodes[0])
+  if (node.links.size === 0) {
+    if (!node.fallbackIp) throw fail('no links and no fallback ip (new_node_ip) given, cannot join cluster')
+    if (clusterLinks.length === 1) return { [`ring${clusterLinks[0]}`]: node.fallbackIp }
+    throw fail(
+      'no links given but multiple links found on other nodes, fallback only supported on single-link clusters',
+    )
+  }
+
+  for (const number of LINK_NUMBERS) {
+    if (clusterLinks.includes(number) === node.links.has(number)) continue
+    const problem = node.links.has(number)
+      ? "specified for new node doesn't exist in cluster config"
+      : "exists in cluster config but wasn't specified for new node"
+    throw fail(`corosync: link ${number} ${problem}`)
+  }
+  return toRings(node.links)
+}
+
+/** Writes the new member into the cluster's corosync.conf, as `POST /cluster/config/nodes/{node}` does. */
+export function addMember(sim: SimCluster, member: SimNode, { links, fallbackIp, ...entry }: NewMember) {
+  const { corosync } = member.config
+  if (!corosync) throw fail('unable to add node: no cluster configured on this host')
+  if (!isQuorate(sim, member)) throw fail('cluster not ready - no quorum?')
+
+  const rings = chooseRings(corosync.nodes, { name: entry.name, links, fallbackIp })
+  if (corosync.nodes.some(({ name }) => name === entry.name)) {
+    throw fail(`can't add existing node '${entry.name}'`)
+  }
+  const nodeWithSameId = corosync.nodes.find(({ nodeid }) => nodeid === entry.nodeid)
+  if (nodeWithSameId) {
+    throw fail(`can't add node '${entry.name}', nodeid ${entry.nodeid} is taken by '${nodeWithSameId.name}'`)
+  }
+
+  corosync.nodes.push({ ...entry, ...rings, nodeid: entry.nodeid ?? lowestFreeNodeId(corosync.nodes) })
+  corosync.version += 1
+  forgetExpectedVotes(sim, member)
+}
+
+function lowestFreeNodeId(nodes: readonly CorosyncNode[]): number {
+  const usedIds = new Set(nodes.map(({ nodeid }) => nodeid))
+  let nodeid = 1
+  while (usedIds.has(nodeid)) nodeid += 1
+  return nodeid
+}
+
+/** The joining node gets the cluster's /etc/pve and a certificate of the cluster. Its own users, tokens and storages are gone. */
+async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, task: TaskHandle) {
+  task.log(`backup old database to '/var/lib/pve-cluster/backup/config-${Math.floor(sim.clock.now())}.sql.gz'`)
+  node.nodeid = member.config.corosync!.nodes.find(({ name }) => name === node.name)!.nodeid
+  node.member = false
+  node.isolated = true
+  node.restarting = true
+  node.config = member.config
+  node.unreportedSince = sim.clock.now()
+
+  try {
+    await task.sleep(STEP_SECONDS.quorum)
+    while (!wouldBeQuorate(sim, member, node)) await task.sleep(1)
+  } finally {
+    delete node.restarting
+  }
+
+  node.member = true
+  node.isolated = false
+  // Proxmox makes the certificate only once the node has its vote (`finish_join` in PVE/Cluster/Setup.pm).
+  node.lacksCertificate = true
+  emit(sim, { kind: 'membership', node })
+
+  task.log('waiting for quorum...OK')
+  task.log('(re)generate node files')
+  task.log('generate new node certificate')
+  if (node.failsJoin) {
+    delete node.failsJoin
+    // No recording has this text, but one shows that the certificate is missing afterwards.
+    throw fail(`unable to generate pve ssl certificate for node '${node.name}'`)
+  }
+
+  task.log('merge authorized SSH keys')
+  await task.sleep(STEP_SECONDS.certificate)
+  await renewCertificate(node)
+  task.log('generated new node certificate, restart pveproxy and pvedaemon services')
+  task.log(`successfully added node '${node.name}' to cluster.`)
+  emit(sim, { kind: 'certificate', node })
+}
+
+/** `pvecm updatecerts`, which also runs before each start of pveproxy. */
+export async function renewCertificate(node: SimNode) {
+  node.certificate = await makeNodeCertificate(node.config.authority, node, Date.now())
+  delete node.lacksCertificate
+}
+
+/** Whether the cluster has a quorum once the vote of the joining node counts. */
+function wouldBeQuorate(sim: SimCluster, member: SimNode, joiningNode: SimNode): boolean {
+  if (!reaches(joiningNode, member)) return false
+
+  const { nodes } = member.config.corosync!
+  const presentNodes = nodes.filter(({ name }) => name === joiningNode.name || nodeByName(sim, name)?.member)
+  return countVotes(presentNodes) >= Math.floor(countVotes(nodes) / 2) + 1
+}
+
+const countVotes = (nodes: readonly CorosyncNode[]) => nodes.reduce((sum, { votes }) => sum + votes, 0)
+
+/** `DELETE /cluster/config/nodes/{node}`. The removed node keeps a copy of /etc/pve and has no quorum. */
+export function removeMember(sim: SimCluster, member: SimNode, name: string) {
+  const { corosync } = member.config
+  if (!corosync?.nodes.some((entry) => entry.name === name)) {
+    throw fail(`Node/IP: ${name} is not a known host of the cluster.`)
+  }
+  if (name === member.name) throw fail('Cannot delete myself from cluster!')
+  if (!isQuorate(sim, member)) throw fail('cluster not ready - no quorum?')
+
+  const removed = nodeByName(sim, name)
+  if (removed) {
+    removed.config = structuredClone(removed.frozen ?? removed.config)
+    delete removed.frozen
+    removed.member = false
+    removed.isolated = true
+  }
+
+  corosync.nodes = corosync.nodes.filter((entry) => entry.name !== name)
+  corosync.version += 1
+  forgetExpectedVotes(sim, member)
+  if (removed) emit(sim, { kind: 'membership', node: removed })
+}

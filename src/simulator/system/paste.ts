@@ -1,0 +1,80 @@
+/** Simulates the two shell lines with which people recover guests when other nodes stay offline. Proxmox has no API for either. */
+import { fail } from '../base/fault.ts'
+import {
+  clusterNodes,
+  isQuorate,
+  nodeByName,
+  type SimCluster,
+  type SimEvent,
+  type SimNode,
+  seesOnline,
+} from '../model/model.ts'
+
+const expectedVotesPattern = /^pvecm expected (\d+)$/
+const moveConfigPattern =
+  /^mv \/etc\/pve\/nodes\/([\w-]+)\/(qemu-server|lxc)\/(\d+)\.conf \/etc\/pve\/nodes\/([\w-]+)\/\2\/$/
+
+/**
+ * Runs `pvecm expected N`, or the `mv` of a guest's configuration to another node.
+ * @throws PveFault if the line fails, or is another one
+ */
+export function pasteLine(sim: SimCluster, node: SimNode, line: string): void {
+  if (node.power !== 'on') throw fail(`${node.name} is not running`)
+
+  const [, voteCount] = expectedVotesPattern.exec(line.trim()) ?? []
+  if (voteCount !== undefined) {
+    setExpectedVotes(sim, node, Number(voteCount))
+    return
+  }
+
+  const [, source, folder, vmid, target] = moveConfigPattern.exec(line.trim()) ?? []
+  if (target === undefined) throw fail('only `pvecm expected N` and the `mv` of a guest configuration are simulated')
+
+  const guest = node.config.guests.get(Number(vmid))
+  const type = folder === 'lxc' ? 'lxc' : 'qemu'
+  const sourceExists = guest !== undefined && guest.node === source && guest.type === type
+  if (!sourceExists || !nodeByName(sim, target)) throw fail('mv: No such file or directory')
+  if (!isQuorate(sim, node)) throw fail('mv: Permission denied')
+
+  guest.node = target
+}
+
+/** The votes of the nodes that this node sees, and those of all nodes in corosync.conf. */
+export function countVotes(sim: SimCluster, node: SimNode): { present: number; configured: number } {
+  const count = { present: 0, configured: 0 }
+  for (const { name, votes } of node.config.corosync?.nodes ?? []) {
+    const other = nodeByName(sim, name)
+    count.configured += votes
+    if (other && seesOnline(node, other)) count.present += votes
+  }
+  return count
+}
+
+function setExpectedVotes(sim: SimCluster, node: SimNode, voteCount: number): void {
+  if (!node.config.corosync) throw fail('Cannot initialize CMAP service')
+  if (voteCount < countVotes(sim, node).present) throw fail('Unable to set expected votes: CS_ERR_INVALID_PARAM')
+
+  const nodes = clusterNodes(sim, node)
+  for (const other of nodes) if (seesOnline(node, other)) other.expectedVotes = voteCount
+
+  // A restart of corosync forgets the number. A node that returns takes it over, and it grows with the votes present.
+  function followMembership({ kind, node: changed }: SimEvent): void {
+    if (kind === 'power' && changed.power === 'off') delete changed.expectedVotes
+    if (kind !== 'membership') return
+
+    for (const holder of nodes.filter(({ expectedVotes }) => expectedVotes !== undefined)) {
+      const raised = Math.max(holder.expectedVotes ?? 0, countVotes(sim, holder).present)
+      for (const other of nodes) if (seesOnline(holder, other)) other.expectedVotes = raised
+    }
+
+    if (nodes.every((other) => seesOnline(node, other))) forgetExpectedVotes(sim, node)
+    if (nodes.every(({ expectedVotes }) => expectedVotes === undefined)) sim.listeners.delete(followMembership)
+  }
+
+  sim.listeners.add(followMembership)
+}
+
+/** After a change of corosync.conf, corosync expects the votes in that file again. */
+export function forgetExpectedVotes(sim: SimCluster, node: SimNode): void {
+  for (const other of clusterNodes(sim, node)) delete other.expectedVotes
+}

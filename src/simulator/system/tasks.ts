@@ -1,0 +1,247 @@
+/**
+ * Tasks of Proxmox: the call returns a UPID at once; log and result follow. Formats, and the keys of the different lists:
+ * test/recordings/task.jsonl.gz and tasks.jsonl.gz.
+ */
+import { logWorkerStart } from '../logs/guest-messages.ts'
+import { daemonPid, writeLog } from '../logs/journal.ts'
+import type { SimCluster, SimNode } from '../model/model.ts'
+import { emit, logToCluster, takePid } from '../model/model.ts'
+
+export interface UpidParts {
+  node: string
+  pid: number
+  /** Hundredths of a second since the node booted, as the kernel counts. */
+  pstart: number
+  starttime: number
+  type: string
+  /** Mostly a VMID; may be empty. */
+  id: string
+  /** Without a token's name. */
+  user: string
+  tokenid?: string | undefined
+}
+
+export interface TaskRecord extends UpidParts {
+  upid: string
+  lines: string[]
+  warnings: number
+  endtime?: number
+  exitstatus?: string
+  /** 0-100, for the lab's page only; Proxmox has no such thing. */
+  percent?: number
+  tag: string
+  stop: AbortController
+}
+
+interface TaskSpec extends Pick<UpidParts, 'type' | 'user' | 'tokenid'> {
+  id?: string
+  /** The daemon that starts it, for the cluster log. @default pvedaemon */
+  tag?: string
+}
+
+/** Lets a function log and take time, whether it runs in a task or in the call itself. */
+export interface Worker {
+  log(line: string): void
+  /** Simulated seconds. */
+  sleep(seconds: number): Promise<void>
+}
+
+/** A running task. Its `sleep` rejects when the task is stopped or its node loses power. */
+export interface TaskHandle extends Worker {
+  readonly upid: string
+  readonly node: SimNode
+  /** A `WARN: ` line; the task then ends with `WARNINGS: n`. */
+  warn(text: string): void
+  progress(percent: number): void
+  readonly signal: AbortSignal
+}
+
+export type TaskRun = (task: TaskHandle) => Promise<void> | void
+
+/** The reason with which a task's signal is aborted. */
+class TaskStopped extends Error {}
+
+/** Proxmox keeps this many finished tasks in the list of a node. */
+const KEPT_TASKS = 1000
+
+/**
+ * Starts a task on a node. `run` begins before this returns, up to its first await. An error in it ends the task, and the
+ * caller still gets status 200. Errors that Proxmox reports at once are thrown before calling this.
+ */
+export function startTask(sim: SimCluster, node: SimNode, spec: TaskSpec, run: TaskRun): TaskRecord {
+  const record = newRecord(sim, node, spec)
+  node.tasks.push(record)
+  forgetOldTasks(node)
+
+  logTask(sim, node, record, `starting task ${record.upid}`)
+  logWorkerStart({ sim, node }, record)
+  emit(sim, { kind: 'task', node, task: record })
+  void execute(sim, node, record, run)
+  return record
+}
+
+function newRecord(sim: SimCluster, node: SimNode, { type, id = '', user, tokenid, tag }: TaskSpec): TaskRecord {
+  const now = sim.clock.now()
+  const pid = takePid(node)
+  const pstart = Math.floor((now - node.bootedAt) * 100)
+  const starttime = Math.floor(now)
+  const owner = taskOwner({ user, tokenid })
+
+  return {
+    upid: `UPID:${node.name}:${hex8(pid)}:${hex8(pstart)}:${hex8(starttime)}:${type}:${id}:${owner}:`,
+    node: node.name,
+    pid,
+    pstart,
+    starttime,
+    type,
+    id,
+    user,
+    tokenid,
+    lines: [],
+    warnings: 0,
+    tag: tag ?? 'pvedaemon',
+    stop: new AbortController(),
+  }
+}
+
+async function execute(sim: SimCluster, node: SimNode, record: TaskRecord, run: TaskRun) {
+  const { signal } = record.stop
+  const handle: TaskHandle = {
+    upid: record.upid,
+    node,
+    signal,
+    log: (line) => void record.lines.push(...line.split('\n')),
+    warn(text) {
+      record.warnings += 1
+      record.lines.push(`WARN: ${text}`)
+    },
+    progress: (percent) => {
+      record.percent = percent
+    },
+    sleep: (seconds) => sim.clock.sleep(seconds, signal),
+  }
+
+  try {
+    await run(handle)
+    finishTask(sim, node, record, record.warnings === 0 ? 'OK' : `WARNINGS: ${record.warnings}`)
+  } catch (error) {
+    finishTask(sim, node, record, error instanceof Error ? error.message : String(error))
+  }
+}
+
+function finishTask(sim: SimCluster, node: SimNode, record: TaskRecord, exit: string) {
+  if (record.endtime !== undefined) return
+
+  record.endtime = Math.floor(sim.clock.now())
+  record.exitstatus = exit.trimEnd().replaceAll('\n', ' ')
+  record.lines.push(hasFailed(record) ? `TASK ERROR: ${record.exitstatus}` : `TASK ${record.exitstatus}`)
+
+  logTask(sim, node, record, `end task ${record.upid} ${record.exitstatus}`, hasFailed(record) ? 3 : 6)
+  emit(sim, { kind: 'task', node, task: record })
+}
+
+/** What DELETE on a task does: it ends with `received interrupt`. */
+export function stopTask(record: TaskRecord) {
+  if (record.endtime === undefined) record.stop.abort(new TaskStopped('received interrupt'))
+}
+
+/** Ends the tasks of a node that lost power. Their logs have no last line, and Proxmox shows `unexpected status`. */
+export function killTasks(sim: SimCluster, node: SimNode) {
+  for (const record of node.tasks) {
+    if (record.endtime !== undefined) continue
+    record.endtime = Math.floor(sim.clock.now())
+    record.exitstatus = 'unexpected status'
+    emit(sim, { kind: 'task', node, task: record })
+    record.stop.abort(new TaskStopped('unexpected status'))
+  }
+}
+
+/** Neither `OK` nor `WARNINGS: n`; false while it runs. */
+export const hasFailed = (record: TaskRecord) =>
+  record.exitstatus !== undefined && record.exitstatus !== 'OK' && !record.exitstatus.startsWith('WARNINGS: ')
+
+/** Somebody stopped the task. It then removes what it has made; a task that ended with its node's power does not. */
+export const isInterrupted = ({ signal }: TaskHandle) =>
+  signal.aborted && (signal.reason as Error).message === 'received interrupt'
+
+export const canCleanUp = (task: TaskHandle) => !task.signal.aborted || isInterrupted(task)
+
+export const isTaskRunning = (record: TaskRecord) => record.endtime === undefined
+
+const BROADCAST_TASKS = 25
+
+/**
+ * The tasks that a node sends to the others: all that run, filled up with those that started last. So a long task can leave the
+ * list in the moment in which it ends.
+ */
+export function selectBroadcastTasks(tasks: readonly TaskRecord[]): TaskRecord[] {
+  const runningTasks = tasks.filter(isTaskRunning)
+  const room = BROADCAST_TASKS - runningTasks.length
+  if (room <= 0) return runningTasks
+
+  // A node keeps about a thousand tasks, of which only the last few can fill the list.
+  const newest = tasks.slice(-BROADCAST_TASKS)
+  const olderRunning = runningTasks.filter((task) => !newest.includes(task))
+  const finished = new Set(newest.filter((task) => !isTaskRunning(task)).slice(-room))
+  return [...olderRunning, ...newest.filter((task) => isTaskRunning(task) || finished.has(task))]
+}
+
+/** `root@pam` or `root@pam!bot`. */
+export const taskOwner = ({ user, tokenid }: Pick<UpidParts, 'user' | 'tokenid'>) =>
+  tokenid === undefined ? user : `${user}!${tokenid}`
+
+export function findTask(node: SimNode, upid: string): TaskRecord | undefined {
+  return node.tasks.findLast((record) => record.upid === upid)
+}
+
+const UPID =
+  /^UPID:([a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?):([0-9A-Fa-f]{8}):([0-9A-Fa-f]{8,9}):([0-9A-Fa-f]{8}):([^:\s]+):([^:\s]*):([^:\s]+):$/
+
+export function parseUpid(upid: string): UpidParts | undefined {
+  const [, node, pid, pstart, starttime, type, id, owner] = UPID.exec(upid) ?? []
+  if (!node || !pid || !pstart || !starttime || !type || id === undefined || !owner) return undefined
+
+  const [user = '', tokenid] = owner.split('!')
+  return {
+    node,
+    pid: Number.parseInt(pid, 16),
+    pstart: Number.parseInt(pstart, 16),
+    starttime: Number.parseInt(starttime, 16),
+    type,
+    id,
+    user,
+    tokenid,
+  }
+}
+
+const hex8 = (n: number) => n.toString(16).toUpperCase().padStart(8, '0')
+
+function logTask(sim: SimCluster, node: SimNode, record: TaskRecord, msg: string, pri = 6) {
+  const pid = daemonPid(record.tag) ?? record.pid
+  writeLog({ sim, node }, [{ program: record.tag, pid, text: `<${taskOwner(record)}> ${msg}` }])
+  if (node.frozen) return
+
+  const entry = { node: node.name, time: Math.floor(sim.clock.now()), pri, tag: record.tag, pid: record.pid }
+  logToCluster(node.config, { ...entry, user: taskOwner(record), msg })
+}
+
+function forgetOldTasks(node: SimNode) {
+  if (node.tasks.length <= KEPT_TASKS) return
+  const oldest = node.tasks.findIndex((record) => !isTaskRunning(record))
+  if (oldest !== -1) node.tasks.splice(oldest, 1)
+}
+
+/** Making a format takes far longer than using it, and a migration writes dozens of lines. */
+const logFormats = new Map<string, Intl.DateTimeFormat>()
+
+/** `2026-11-22 21:12:10` in the time zone of the node. */
+export function logTime({ timezone }: Pick<SimNode, 'timezone'>, seconds: number): string {
+  const format =
+    logFormats.get(timezone) ??
+    new Intl.DateTimeFormat('sv-SE', { timeZone: timezone, dateStyle: 'short', timeStyle: 'medium' })
+  logFormats.set(timezone, format)
+  return format.format(seconds * 1000)
+}
+
+/** `00:01:05` */
+export const formatDuration = (seconds: number) => new Date(Math.round(seconds) * 1000).toISOString().slice(11, 19)

@@ -1,0 +1,292 @@
+/** Decides for each token of a line which argument of its command it belongs to. */
+import type { z } from 'zod'
+import { closestMatches } from '../core/closest-matches.ts'
+import type { Command } from '../core/command.ts'
+import { Refused } from '../core/errors.ts'
+import { arg, describeArg } from '../core/values/args.ts'
+import { parseBoolean } from '../core/values/boolean.ts'
+import { atArgument, isNameWithValue, readsAt, takesAt } from './at-argument.ts'
+import { withoutPunctuation } from './pasted.ts'
+import { readSpanishKey, readSpanishValue, spellKey } from './spanish-arguments.ts'
+import type { Token } from './tokenize.ts'
+import { type Argument, cleanValue, isFreeText, join, readValue } from './typed-value.ts'
+
+/** Arguments that every command takes. */
+const commonArguments = { cluster: arg.word(), explain: arg.boolean() }
+
+/** What was typed behind a command's name. */
+export interface GivenArguments {
+  /** Argument → text as typed. */
+  values: Record<string, string>
+  cluster?: string
+  /** The time for which the job is ordered. A command's own argument `at` is among its `values`. */
+  at?: string
+  explain: boolean
+}
+
+/** What a token is to its line: the key of an argument, perhaps with its value, or the value alone. */
+export interface TokenUse {
+  argument: Argument
+  hasKey: boolean
+}
+
+export interface ReadArguments {
+  given: GivenArguments
+  faults: Refused[]
+  uses: ReadonlyMap<Token, TokenUse>
+}
+
+/** `--key=value` or `--key`; chat clients turn two hyphens into a dash. */
+const optionPattern = /^(?:--|—|–)([a-záéíóú][\wáéíóúñ-]*)(?:[:=]([\s\S]*)|[.,])?$/iu
+const isOption = ({ text, quoted }: Token): boolean => !quoted && optionPattern.test(text)
+
+const pairPattern = /^([a-záéíóú][\wáéíóúñ-]*)\p{Cf}*[:=]([\s\S]*)$/iu
+/** In `almacenamiento:iso/a.iso`, the Spanish word is the name of a storage. */
+const volumePattern = /^[^:]+:(?:iso|vztmpl|backup|import|snippets|\d{3,})\//
+
+/** One line's arguments while they are read. A fault is noted and reading goes on, so that all faults are found. */
+export class Assignment {
+  readonly #command: Command
+  readonly #schemas: ReadonlyMap<string, z.ZodType>
+  readonly #positionals: readonly string[]
+  /** The last positional argument, if it is text or a command, takes all remaining words, as in `help vm create`. */
+  readonly #greedy: string | undefined
+  readonly #greedyWords: Token[] = []
+  readonly #values: Record<string, string> = {}
+  readonly #faults: Refused[] = []
+  readonly #uses = new Map<Token, TokenUse>()
+  readonly #unread: Token[]
+
+  constructor(command: Command, tokens: readonly Token[]) {
+    const schemas = new Map<string, z.ZodType>(Object.entries({ ...command.args.shape, ...commonArguments }))
+    if (readsAt(command)) schemas.set(atArgument.name, atArgument.schema)
+
+    this.#command = command
+    this.#schemas = schemas
+    this.#positionals = command.positionals ?? []
+    this.#unread = [...tokens]
+
+    const last = this.#positionals.at(-1)
+    this.#greedy = last !== undefined && ['text', 'command'].includes(this.#kindOf(last)) ? last : undefined
+  }
+
+  read(): ReadArguments {
+    while (this.#unread.length > 0) {
+      const token = this.#takeToken()
+      if (isOption(token)) this.#readOption(token)
+      else if (this.#tryReadPair(token) === 'no-pair') this.#readWord(token)
+    }
+
+    if (this.#isInGreedy()) {
+      const argument = this.#argument(this.#greedy!)
+      this.#values[argument.name] = readSpanishValue(argument, cleanValue(argument, join(this.#greedyWords, ' ')))
+    }
+
+    const { cluster, explain = 'false', ...values } = this.#values
+    const given: GivenArguments = { values, explain: parseBoolean(explain) !== false }
+    if (cluster !== undefined) given.cluster = cluster
+    if (values.at !== undefined && readsAt(this.#command)) {
+      given.at = values.at
+      delete values.at
+    }
+    return { given, faults: this.#faults, uses: this.#uses }
+  }
+
+  /** The key that a word of this token stands for, in English. An unknown word is returned in lower case. */
+  #keyOf(word: string, token: Token): string {
+    const typed = word.toLowerCase()
+    if (this.#schemas.has(typed) || volumePattern.test(token.text)) return typed
+
+    // In a note, `motivo: falló el disco` and `motivo:calor` are parts of the sentence.
+    const hasFreeText = this.#greedy !== undefined && isFreeText(this.#greedy)
+    const isSentence = hasFreeText && (this.#isInGreedy() || !/[:=]./.test(token.text))
+    if (isSentence && !isOption(token)) return typed
+
+    return readSpanishKey(typed, this.#schemas.keys()) ?? typed
+  }
+
+  /** `memory = 4G` is read like `memory= 4G`. */
+  #takeToken(): Token {
+    const token = this.#unread.shift()!
+    const isName = !token.quoted && this.#schemas.has(this.#keyOf(token.text, token)) && !this.#isInFreeText()
+    if (!isName || !/^[:=]/.test(this.#unread[0]?.text ?? '')) return token
+
+    return join([token, this.#unread.shift()!], '')
+  }
+
+  /** Reads `--key=value`, `--key value` or `--flag`. */
+  #readOption(token: Token): void {
+    const [, name = '', inlineValue] = optionPattern.exec(token.text)!
+    const key = this.#keyOf(name, token)
+    if (!this.#schemas.has(key)) {
+      this.#skipUnknownOption(key, inlineValue)
+      return
+    }
+
+    this.#uses.set(token, { argument: this.#argument(key), hasKey: true })
+
+    const [next] = this.#unread
+    const isFlag = this.#kindOf(key) === 'boolean' && !isBooleanWord(next?.text ?? '')
+    if (inlineValue !== undefined) this.#put(key, { ...token, text: inlineValue })
+    else if (isFlag) this.#put(key, { ...token, text: 'true' })
+    else if (next && !isOption(next)) this.#put(key, this.#unread.shift()!)
+    else this.#faults.push(new Refused('no-value', { arg: key }))
+  }
+
+  #skipUnknownOption(key: string, inlineValue: string | undefined): void {
+    const fault = unknownArgument(key, this.#listOfferedKeys())
+    this.#faults.push(fault)
+
+    const { near } = fault.values
+    const isMistypedFlag = near !== undefined && this.#kindOf(String(near)) === 'boolean'
+    if (inlineValue !== undefined || isMistypedFlag) return
+
+    // The next word is the value of the unknown argument, unless it is clearly something else.
+    const [next] = this.#unread
+    if (next && !isOption(next) && !/[:=]/.test(next.text)) this.#unread.shift()
+  }
+
+  /** Reads `key:value`, `key=value` or `key: value`. */
+  #tryReadPair(token: Token): 'read' | 'no-pair' {
+    const pair = token.quoted ? undefined : pairPattern.exec(token.text)
+    if (!pair || this.#onlyLooksLikeAt(token)) return 'no-pair'
+
+    const key = this.#keyOf(pair[1]!, token)
+    const endsAtSeparator = pair[2] === '' && !token.endsQuoted
+
+    // In a note, `cluster: it is back` is a part of the sentence.
+    if (endsAtSeparator && this.#isInFreeText()) return 'no-pair'
+
+    if (this.#schemas.has(key)) {
+      this.#uses.set(token, { argument: this.#argument(key), hasKey: true })
+      const isValueNext = endsAtSeparator && this.#isValueNext(key)
+      this.#put(key, isValueNext ? this.#unread.shift()! : { ...token, text: pair[2]! })
+      return 'read'
+    }
+
+    if (!this.#isNamed(token) && this.#hasFreePositional()) return 'no-pair'
+    this.#faults.push(unknownArgument(key, this.#listOfferedKeys()))
+    return 'read'
+  }
+
+  /** Nothing tells where the free text of `description: before upgrade` ends, so it needs quotes. */
+  #isValueNext(key: string): boolean {
+    const words = this.#followingWords()
+    if (words.length > 1 && isFreeText(key)) return words[0]!.quoted
+
+    // In `description: at:noon`, the key would otherwise have no value.
+    if (words.length === 0 && isFreeText(key)) return this.#isAt(this.#unread[0])
+    return words.length > 0
+  }
+
+  /** A value without its argument's name. */
+  #readWord(token: Token): void {
+    if (this.#isInGreedy()) {
+      this.#greedyWords.push(token)
+      return
+    }
+
+    const name = this.#positionals.find(
+      (positional) => !(positional in this.#values) && this.#accepts(positional, token),
+    )
+    if (name === undefined) {
+      this.#faults.push(new Refused('left-over', { given: token.text.slice(0, 80) }))
+    } else if (name === this.#greedy) {
+      this.#uses.set(token, { argument: this.#argument(name), hasKey: false })
+      this.#values[name] = token.text
+      this.#greedyWords.push(token)
+    } else {
+      this.#values[name] = this.#takeValue(name, token)
+    }
+  }
+
+  /** A required argument takes any word, so that people read what is wrong with it. */
+  #accepts(positional: string, token: Token): boolean {
+    const argument = this.#argument(positional)
+    const { required, looks } = describeArg(argument.schema)
+    return required || looks === undefined || looks.test(cleanValue(argument, token))
+  }
+
+  /** Whether a token names an argument. `memry:4G` does, with a typing error; `vm:100`, `node1:2` and `https://…` are values. */
+  #isNamed(token: Token): boolean {
+    if (token.quoted || this.#onlyLooksLikeAt(token)) return false
+    const key = this.#keyOf(pairPattern.exec(token.text)?.[1] ?? '', token)
+    if (isOption(token) || this.#schemas.has(key)) return true
+
+    const isLongEnough = /^[\w-]{4,}$/.test(key)
+    const isRankedNode = /\d:\d{1,4}(?:,|$)/.test(token.text)
+    const isUrl = /^[a-z]+:\/\//i.test(token.text)
+    if (!isLongEnough || isRankedNode || isUrl) return false
+
+    return closestMatches(key, this.#schemas.keys(), 1).length > 0
+  }
+
+  #isAt(token: Token | undefined): boolean {
+    const key = readSpanishKey(pairPattern.exec(token?.text ?? '')?.[1] ?? '', this.#schemas.keys())
+    return key === atArgument.name && readsAt(this.#command)
+  }
+
+  /** A storage or a node may be called `at` or `hora`. */
+  #onlyLooksLikeAt(token: Token): boolean {
+    return this.#isAt(token) && isNameWithValue(token.text, this.#command)
+  }
+
+  /** A command that reads `at:` only to refuse it does not offer it. */
+  #listOfferedKeys(): string[] {
+    const isRefused = readsAt(this.#command) && !takesAt(this.#command)
+    return [...this.#schemas.keys()].filter((key) => key !== atArgument.name || !isRefused)
+  }
+
+  /** The unread tokens before the next named argument. */
+  #followingWords(): Token[] {
+    // `disk: Storage:32G` has one value, although `storage` can be an argument too.
+    const end = this.#unread.findIndex(
+      (token) => this.#isNamed(token) && !/^(?:storage|almacenamiento):\d/i.test(token.text),
+    )
+    return end === -1 ? [...this.#unread] : this.#unread.slice(0, end)
+  }
+
+  #takeValue(name: string, first: Token): string {
+    const argument = this.#argument(name)
+    const { value, extraCount } = readValue(argument, first, this.#followingWords())
+    this.#unread.splice(0, extraCount)
+    this.#uses.set(first, { argument, hasKey: false })
+    return readSpanishValue(argument, value)
+  }
+
+  #put(key: string, first: Token): void {
+    if (first.text === '') this.#faults.push(new Refused('no-value', { arg: key }))
+    else if (key in this.#values) this.#faults.push(new Refused('twice', { arg: key }))
+    else this.#values[key] = this.#takeValue(key, first)
+  }
+
+  #isInGreedy(): boolean {
+    return this.#greedyWords.length > 0
+  }
+
+  #isInFreeText(): boolean {
+    return this.#isInGreedy() && isFreeText(this.#greedy!)
+  }
+
+  #hasFreePositional(): boolean {
+    return this.#isInGreedy() || this.#positionals.some((positional) => !(positional in this.#values))
+  }
+
+  #argument(name: string): Argument {
+    return { name, schema: this.#schemas.get(name)! }
+  }
+
+  #kindOf(name: string): string {
+    return describeArg(this.#argument(name).schema).kind
+  }
+}
+
+const isBooleanWord = (text: string): boolean => parseBoolean(withoutPunctuation(text)) !== undefined
+
+export function unknownArgument(given: string, known: readonly string[]): Refused {
+  const [word] = closestMatches(given, [...known, ...known.map((key) => spellKey(key, 'es'))], 1)
+  const close = word === undefined || known.includes(word) ? word : readSpanishKey(word, known)
+  return close === undefined
+    ? new Refused('unknown-argument', { given: given.slice(0, 80), known: known.join(', ') })
+    : new Refused('unknown-argument-near', { given: given.slice(0, 80), near: close })
+}

@@ -1,0 +1,121 @@
+import { type Choice, choices } from '../core/cards/choices.ts'
+import type { Language } from '../core/language.ts'
+import { bestEffort } from '../core/observed.ts'
+import { plain } from '../core/plain.ts'
+import type { ProxmoxPort } from '../core/ports.ts'
+import type { Services } from '../core/services.ts'
+import { type ArgFacts, describeArg, findArg } from '../core/values/args.ts'
+import { parseLaterTime } from '../core/values/later-time.ts'
+import { atWords } from './at-texts.ts'
+import type { Entry } from './catalogue.ts'
+
+/** What Quorum itself can list. */
+export type OwnLists = Pick<Services, 'hosts'> & {
+  jobs: Pick<Services['jobs'], 'list'>
+  incidents: Pick<Services['incidents'], 'list'>
+}
+
+export interface ValueSources {
+  proxmox: ProxmoxPort | undefined
+  cluster?: string | undefined
+  /** Absent for people whose role is limited to pools. */
+  lists?: OwnLists | undefined
+}
+
+/** An argument has the same name in every command, so its name says what a text argument lists. */
+const itemKinds: ReadonlyMap<string, 'guest' | 'node'> = new Map([
+  ['accept', 'guest'],
+  ['guests', 'guest'],
+  ['vmids', 'guest'],
+  ['nodes', 'node'],
+  ['order', 'node'],
+])
+const completedKinds = ['guest', 'node', 'storage', 'iso', 'pool', 'tag', 'template', 'job', 'incident', 'command']
+const mostListed = 50
+const mostScheduledFirst = 5
+
+/** Whether the values of an argument are looked up while one types. */
+export const isCompleted = (name: string, { kind }: ArgFacts): boolean =>
+  completedKinds.includes(kind) || itemKinds.has(name) || name === 'host'
+
+/**
+ * The values of an argument that contain what is typed so far. In a list such as `pve1:2,pv` the last item is completed, and each
+ * value is the whole list.
+ */
+export async function completeValue(
+  entry: Entry,
+  name: string,
+  typed: string,
+  sources: ValueSources,
+): Promise<Choice[]> {
+  const schema = findArg(entry.command.args, name)
+  if (!schema) return []
+  const facts = describeArg(schema)
+
+  const kind = itemKinds.get(name)
+  if (kind === undefined) return containing(typed, await valuesOf(entry, name, facts, sources))
+
+  const items = typed.trimStart().split(/[,\s]+/)
+  const last = items.pop()!
+  const listed = items.map((item) => item.replace(/:\d+$/, ''))
+  const before = items.map((item) => `${item},`).join('')
+  return containing(last, await choices({ ...facts, kind, only: 'no-templates' }, sources.proxmox))
+    .filter(({ value, typed = value }) => !listed.includes(value) && !listed.includes(typed))
+    .map(({ value, label, typed = value }) => ({ value: before + value, label: before + label, typed: before + typed }))
+}
+
+/** Examples for `at:`. What is typed comes first once it is a time, since a chat may select the first choice by itself. */
+export function completeTime(typed: string, language: Language): Choice[] {
+  const own = parseLaterTime(typed) ? [typed.trim()] : []
+  const times = new Set([...own, ...atWords[language].examples])
+  return containing(
+    typed,
+    [...times].map((value) => ({ value, label: value })),
+  )
+}
+
+function containing(typed: string, all: readonly Choice[]): Choice[] {
+  const part = plain(typed.trim())
+  return all.filter(({ value, label }) => plain(`${value} ${label}`).includes(part))
+}
+
+async function valuesOf(entry: Entry, name: string, facts: ArgFacts, sources: ValueSources): Promise<Choice[]> {
+  if (name === 'host') return listHosts(sources)
+  if (facts.kind === 'job') return listJobs(sources)
+  if (facts.kind === 'incident') return listIncidents(entry, sources)
+  return choices(facts, sources.proxmox)
+}
+
+/** The hosts of the configuration that are not in the cluster yet. */
+async function listHosts({ lists, proxmox, cluster }: ValueSources): Promise<Choice[]> {
+  if (!lists) return []
+  const resources = proxmox && (await bestEffort(proxmox.resources(), 'completion then offers members too'))
+  const members = resources?.nodes ?? []
+  return lists.hosts
+    .filter((host) => host.cluster === undefined || host.cluster === cluster)
+    .filter((host) => !members.some(({ name }) => name === host.name))
+    .map(({ name }) => ({ value: name, label: name }))
+}
+
+async function listJobs({ lists, cluster }: ValueSources): Promise<Choice[]> {
+  if (!lists) return []
+
+  const filter = filterFor(cluster)
+  const [recent, scheduled] = await Promise.all([
+    lists.jobs.list(filter),
+    lists.jobs.list({ ...filter, scheduled: true }),
+  ])
+
+  // A chat shows only the first choices, and neither list may crowd out the other.
+  const jobs = [...scheduled.slice(0, mostScheduledFirst), ...recent, ...scheduled.slice(mostScheduledFirst)]
+  return jobs.map(({ id, title }) => ({ value: id, label: `${id} ${title}` }))
+}
+
+/** Resolved incidents are offered only to commands that read. */
+async function listIncidents({ command }: Entry, { lists, cluster }: ValueSources): Promise<Choice[]> {
+  const incidents = (await lists?.incidents.list({ ...filterFor(cluster), live: command.risk !== 'reads' })) ?? []
+  return incidents.map(({ id, subject }) => ({ value: id, label: `${id} ${subject}` }))
+}
+
+const filterFor = (cluster: string | undefined): { cluster?: string; most: number } =>
+  cluster === undefined ? { most: mostListed } : { cluster, most: mostListed }

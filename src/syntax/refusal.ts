@@ -1,0 +1,160 @@
+/** Turns a refusal, which is a code and its values, into what a person reads: what happened, the next step, and its buttons. */
+
+import { Refused, type Unavailable } from '../core/errors.ts'
+import { fill, type Language, spoken, type Values } from '../core/language.ts'
+import { type Action, commandButton, type Message, type MessageError } from '../core/message.ts'
+import type { Words } from '../core/ports.ts'
+import { fillHint } from '../core/shell.ts'
+import { formatSize } from '../core/values/args.ts'
+import type { Catalogue } from './catalogue.ts'
+import { findLinesInProse } from './lines-in-prose.ts'
+import { assignArguments, convertArguments, listMissingArguments, tokenize } from './parse.ts'
+import { spellKey, spellOption } from './spanish-arguments.ts'
+
+/**
+ * `hint` is the next step: a line to paste, `LINE   # remark`, or a sentence with its lines in backticks.
+ * `button` is the label of a button that runs its first line.
+ */
+export type Sentence = { says: string; hint: string; button?: string }
+/** Words by code of the command or worker at hand; they come before the shared ones. */
+export type OwnWords = Readonly<Record<string, Sentence>> | undefined
+
+const findSentence = (words: Words, ownWords: OwnWords, code: string): Sentence =>
+  ownWords?.[code] ?? (words.errors as Record<string, Sentence>)[code] ?? words.errors['proxmox-refused']
+
+/** What a kind of argument wants, with its bounds. */
+export function wants(words: Words, values: Values): string {
+  const kind = (words.kinds as Record<string, string>)[String(values.kind)] ?? words.kinds.text
+  const options = spellList(values.options, (option) => spellOption(option, readLanguage(words)))
+  return fill(kind, { ...values, options })
+}
+
+const readLanguage = (words: Words): Language => spoken(words.language) ?? 'en'
+
+const spellList = (list: Values[string], spellItem: (item: string) => string): string | undefined =>
+  list?.toString().split(', ').map(spellItem).join(', ')
+
+/** The values of a refusal that are keys of arguments, by its code. `arg` is one in every refusal. */
+const keyValues: Readonly<Record<string, string>> = { 'unknown-argument': 'known', 'unknown-argument-near': 'near' }
+
+function spellKeys(words: Words, { code, values }: Refused): Values {
+  const spelled = { ...values }
+  for (const name of ['arg', keyValues[code] ?? 'arg']) {
+    if (name in values) spelled[name] = spellList(values[name], (key) => spellKey(key, readLanguage(words)))
+  }
+  return spelled
+}
+
+/** Adds what a kind of argument wants, and each number of bytes as a size: `{free}` for `freeBytes`. */
+function addReadableValues(words: Words, values: Values): Values {
+  const readable: Record<string, string | number | undefined> = { ...values }
+  if (values.kind !== undefined) readable.wants = wants(words, values)
+  for (const key of ['needBytes', 'freeBytes', 'memoryBytes']) {
+    const bytes = values[key]
+    if (typeof bytes === 'number') readable[key.replace('Bytes', '')] = formatSize(bytes)
+  }
+  return readable
+}
+
+/** The `error` of a message, in the reader's language, with Proxmox's own message. */
+export function toMessageError(
+  words: Words,
+  ownWords: OwnWords,
+  error: Refused | Unavailable,
+  context: Values = {},
+): MessageError {
+  const { says, hint, button } = findSentence(words, ownWords, error.code)
+  const errorValues = error instanceof Refused ? spellKeys(words, error) : { service: error.service }
+  const values = addReadableValues(words, { ...context, ...errorValues })
+
+  const faults = error instanceof Refused ? [error, ...error.others] : []
+  const describeFault = (fault: Refused) => {
+    const faultValues = addReadableValues(words, { ...context, ...spellKeys(words, fault) })
+    return fill(findSentence(words, ownWords, fault.code).says, faultValues)
+  }
+
+  const hasSeveralFaults = faults.length > 1
+  const nextStep = hasSeveralFaults && button === undefined ? words.errors['bad-argument'].hint : hint
+  const described: MessageError = {
+    code: error.code,
+    says: hasSeveralFaults ? faults.map(describeFault).join('\n') : fill(says, values),
+    hint: readHint(fillHint(nextStep, values)),
+  }
+
+  const argumentFaults = faults.filter((fault) => fault.values.arg !== undefined)
+  if (argumentFaults.length > 0) {
+    described.fields = Object.fromEntries(argumentFaults.map((fault) => [fault.values.arg, describeFault(fault)]))
+  }
+  if (error instanceof Refused && error.raw !== undefined) described.raw = error.raw
+  return described
+}
+
+/** A message that says why not: `refused` for what the person can change, `failed` for what did not answer. */
+export function refusalMessage(
+  words: Words,
+  ownWords: OwnWords,
+  error: Refused | Unavailable,
+  context: Values & { title: string },
+): Message {
+  return {
+    title: context.title,
+    state: error instanceof Refused ? 'refused' : 'failed',
+    error: toMessageError(words, ownWords, error, context),
+  }
+}
+
+/** The next step as a person reads it. `LINE   # remark` becomes a sentence, since people paste whole lines. */
+export function readHint(written: string): string {
+  const [, line, remark] = /^(.*?)(?<!\s)\s{2,}# (.*)$/s.exec(written) ?? []
+  return line === undefined ? written : `\`${line}\` (${remark})`
+}
+
+/** Adds the lines of the next step that do something when they are sent as they are: only these may be offered as buttons. */
+export function withCommands(error: MessageError, catalogue: Catalogue): MessageError {
+  const { hint } = error
+  const quoted = [...hint.matchAll(/`([^`\n]+)`/g)].map(([, code]) => code!)
+  const inProse = findLinesInProse(hint, 'hint', catalogue).filter(({ isSetOff }) => isSetOff)
+  const lines = quoted.length > 0 ? quoted : [hint, ...inProse.map(({ line }) => line)]
+  const commands = [...new Set(lines)].filter((line) => isComplete(line, catalogue))
+  return { ...error, commands }
+}
+
+const mostButtons = 3
+
+/**
+ * A button for each command of the next step. The first has the label of the error's text if there is one, the others their line.
+ * @param error with its `commands`
+ */
+export function fixButtons(words: Words, ownWords: OwnWords, { code, hint, commands = [] }: MessageError): Action[] {
+  const { button } = findSentence(words, ownWords, code)
+  const firstInHint = /`([^`\n]+)`/.exec(hint)?.[1]
+
+  return commands.slice(0, mostButtons).map((command, i) => {
+    const line = command.replace(/^\/?pve /, '')
+    // The label belongs to the hint's first line, which is missing here if the reader may not run it.
+    const hasLabel = button !== undefined && i === 0 && (firstInHint ?? command) === command
+    return commandButton(line, hasLabel ? button : line)
+  })
+}
+
+/** A place that the reader must fill: `ADDRESS`, `to:NODE`, `{name}`, `…`. */
+const hasPlaceholder = (line: string): boolean => /…|\{\w+\}|(?:^|[\s:=/])[A-ZÁÉÍÓÚÑ]{2,}\d?(?=$|[\s:=/,])/u.test(line)
+
+/** Whether a line is a command with arguments that it takes. One without any argument opens its form. */
+export function isComplete(line: string, catalogue: Catalogue): boolean {
+  if (hasPlaceholder(line)) return false
+  try {
+    const found = catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))
+    if (!found) return false
+
+    const { command } = found.entry
+    const given = assignArguments(found.rest, command)
+    const opensForm = found.rest.length === 0 || listMissingArguments(given, command).length > 0
+    // `convertArguments` refuses a value that its argument does not take.
+    if (!opensForm) convertArguments(given, command)
+    return true
+  } catch (error) {
+    if (error instanceof Refused) return false
+    throw error
+  }
+}

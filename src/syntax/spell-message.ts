@@ -1,0 +1,177 @@
+import type { Language } from '../core/language.ts'
+import type { Abridged, Action, Field, Message, MessageError } from '../core/message.ts'
+import { isShellLine } from '../core/shell.ts'
+import { describeArg, findArg } from '../core/values/args.ts'
+import type { Catalogue } from './catalogue.ts'
+import { findLinesInProse, type ProseKind } from './lines-in-prose.ts'
+import { spellKey, spellValue } from './spanish-arguments.ts'
+import { spellLine } from './spell-line.ts'
+
+/** Code, quoted input and YAML. Splitting at this leaves the prose at the even indexes. */
+const quotedPattern = /(```[\s\S]*?```|`[^`\n]+`|«[^»\n]*»|\{ [^\n]*\})/
+/** `wipe:true` in a sentence. A volume such as `backup:iso/a.iso` or `backup:vm-100-disk-0` is no argument. */
+const pairPattern =
+  /(?<=^|[\s(])([a-z]+\d?):(?!(?:iso|vztmpl|backup|import|snippets|\d+)\/|(?:vm|base|subvol)-\d)([^\s.,;)]+)/g
+/** A key without a value follows one of these words: `Omite disk:`, `con image: o template:`. */
+const keyPattern = /(?<=(?:\b(?:agrega|omite|con|sin|ni|o|y|en|pero|para|lleva)|:,|;) )[a-z]+\d?(?=:(?:[\s.,]|$))/gi
+const placeholders: Readonly<Record<string, string>> = {
+  NAME: 'NOMBRE',
+  NODE: 'NODO',
+  ADDRESS: 'DIRECCIÓN',
+  SIZE: 'TAMAÑO',
+}
+
+/**
+ * Writes the commands and keys that a card offers in its reader's language. Cards are made and stored with English commands, so
+ * that each text names them in one way. Titles, logs, shell lines, action ids and error codes stay as they are.
+ */
+export function spellMessage(message: Message, language: Language, catalogue: Catalogue): Message {
+  return language === 'en' ? message : new Speller(language, catalogue).spellMessage(message)
+}
+
+class Speller {
+  readonly #language: Language
+  readonly #catalogue: Catalogue
+
+  constructor(language: Language, catalogue: Catalogue) {
+    this.#language = language
+    this.#catalogue = catalogue
+  }
+
+  spellMessage(message: Message): Message {
+    const { text, fields, table, error, actions, form } = message
+    const spelled = { ...message }
+
+    if (text) spelled.text = this.#spellText(text)
+    if (fields) spelled.fields = fields.map((field) => this.#spellField(field))
+    if (table) spelled.table = { ...table, rows: table.rows.map((row) => this.#spellRow(row)) }
+    if (message.abridged) spelled.abridged = this.#spellAbridged(message)
+    if (error) spelled.error = this.#spellError(error)
+    if (actions) spelled.actions = actions.map((action) => this.#spellAction(action))
+    if (form) {
+      spelled.form = {
+        ...form,
+        fields: form.fields.map((field) => ({ ...field, label: this.#spellText(field.label) })),
+      }
+    }
+    return spelled
+  }
+
+  #spellAbridged({ title, state, abridged }: Message): Abridged {
+    const { title: _title, state: _state, ...spelled } = this.spellMessage({ title, state, ...abridged })
+    return spelled
+  }
+
+  #spellField(field: Field): Field {
+    return isShellLine(field.value) ? field : { ...field, value: this.#spellText(field.value) }
+  }
+
+  /** Programs find a row by its first cell, such as the name of a check. */
+  #spellRow(row: readonly string[]): string[] {
+    return row.map((cell, index) => (index === 0 ? cell : this.#spellCell(cell)))
+  }
+
+  /** A cell that is a line and nothing else is a record of what somebody typed, as in the audit trail. */
+  #spellCell(cell: string): string {
+    const isRecord = this.#catalogue.groups.has(cell.replace(/^\/(?:pve )?/, '').split(' ')[0]!)
+    return isRecord ? cell : this.#spellText(cell)
+  }
+
+  #spellError(error: MessageError): MessageError {
+    const { says, hint, commands, fields } = error
+    const spelled = {
+      ...error,
+      says: this.#spellSentence(says),
+      hint: this.#spellHintIfCommand(error) ?? this.#spellText(hint, 'hint'),
+    }
+
+    if (commands) spelled.commands = commands.map((line) => this.#spellLine(line))
+    if (fields) {
+      spelled.fields = Object.fromEntries(Object.entries(fields).map(([key, text]) => [key, this.#spellSentence(text)]))
+    }
+    return spelled
+  }
+
+  #spellHintIfCommand({ hint, commands = [] }: MessageError): string | undefined {
+    return commands.includes(hint) ? this.#spellLine(hint) : undefined
+  }
+
+  /** A refusal often begins with the command or the key that it is about. */
+  #spellSentence(says: string): string {
+    return this.#spellText(says)
+      .replace(/^[a-z]+(?= (?:no acepta|no tiene el argumento|necesita el rol) )/gm, (word) => this.#spellLine(word))
+      .replace(/^[a-z]+(?=: (?:indica|es para|solo es|nombra) )/gm, (key) => spellKey(key, this.#language))
+  }
+
+  #spellAction(action: Action): Action {
+    if (action.line === undefined) return action
+
+    const line = this.#spellLine(action.line)
+    return { ...action, line, label: action.label === action.line ? line : action.label }
+  }
+
+  #spellText(text: string, kind: ProseKind = 'text'): string {
+    const isAboutYaml = /\.yaml|\bplano\b/.test(text)
+    return text
+      .split(quotedPattern)
+      .map((part, i) => (i % 2 === 0 ? this.#spellProse(part, kind) : this.#spellCode(part, { isAboutYaml })))
+      .join('')
+  }
+
+  #spellCode(quoted: string, { isAboutYaml }: { isAboutYaml: boolean }): string {
+    const code = /^`([^`]+)`$/.exec(quoted)?.[1]
+    if (code === undefined) return quoted
+
+    if (code === '--explain') return `\`--${spellKey('explain', this.#language)}\``
+
+    const key = /^([a-z]+):$/.exec(code)?.[1]
+    if (key !== undefined && !isAboutYaml) return `\`${spellKey(key, this.#language)}:\``
+
+    const isPair = /^[a-z]+\d?:\S+$/.test(code)
+    return `\`${isPair ? this.#spellKeys(code) : this.#spellOffered(code)}\``
+  }
+
+  #spellProse(prose: string, kind: ProseKind): string {
+    const spellRow = (row: string): string => {
+      if (isShellLine(row)) return row
+
+      let spelled = ''
+      let from = 0
+      for (const { line, start } of findLinesInProse(row, kind, this.#catalogue)) {
+        spelled += this.#spellKeys(row.slice(from, start)) + this.#spellOffered(line)
+        from = start + line.length
+      }
+      return spelled + this.#spellKeys(row.slice(from))
+    }
+
+    return prose.split('\n').map(spellRow).join('\n')
+  }
+
+  #spellKeys(prose: string): string {
+    if (!prose.includes(':')) return prose
+    return prose
+      .replace(pairPattern, (pair, key: string, value: string) => this.#spellPair(key, value) ?? pair)
+      .replace(keyPattern, (key) => spellKey(key, this.#language))
+  }
+
+  /** Spells `key:value`, if some command has this key. */
+  #spellPair(name: string, value: string): string | undefined {
+    const schemas = this.#catalogue.entries.flatMap(({ command }) => findArg(command.args, name) ?? [])
+    const option = value === 'yes' ? 'true' : value
+    const schema = schemas.find((candidate) => describeArg(candidate).options?.includes(option)) ?? schemas[0]
+    return schema && `${spellKey(name, this.#language)}:${spellValue({ name, schema }, option, this.#language)}`
+  }
+
+  #spellOffered(line: string): string {
+    // This command stays English, because it is offered to people who do not read Spanish.
+    if (line.endsWith('language en')) return line
+
+    const spelled = this.#spellLine(line)
+    if (spelled === line) return line
+    return spelled.replace(/(?<=[\s:])[A-Z]+(?=\s|$)/g, (word) => placeholders[word] ?? word)
+  }
+
+  #spellLine(line: string): string {
+    return spellLine(line, this.#language, this.#catalogue)
+  }
+}
