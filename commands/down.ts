@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { describeOutage, readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { vmidOfSid } from '../src/cluster/guests/ha-state.ts'
-import { describeUnread } from '../src/cluster/ha/prediction/outlook.ts'
+import { describeUnread } from '../src/cluster/guests/prediction.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { GuestCondition } from '../src/core/evidence/guest-condition.ts'

@@ -1,5 +1,6 @@
 import { z } from 'zod'
-import { describeQuorum, describeUnread } from '../src/cluster/ha/prediction/outlook.ts'
+import { describeUnread } from '../src/cluster/guests/prediction.ts'
+import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
 import { computeQuorum, type Quorum } from '../src/cluster/hosts/quorum.ts'
 import { readVotersOf } from '../src/cluster/hosts/voters.ts'
 import { asDetail } from '../src/core/cards/marks.ts'

@@ -8,9 +8,9 @@ import {
   readAccess,
   refuseUnconfirmed,
 } from '../../src/cluster/access/granting.ts'
-import { someNode } from '../../src/cluster/guests/ha-state.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { someNode } from '../../src/core/evidence/node-liveness.ts'
 import { reads } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'

@@ -3,7 +3,6 @@ import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { type GuestPlan, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
-import { someNode } from '../../src/cluster/guests/ha-state.ts'
 import {
   changesOneOrMany,
   runOnSelection,
@@ -13,6 +12,7 @@ import {
 } from '../../src/cluster/guests/selection.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { defineCommand } from '../../src/core/command.ts'
+import { someNode } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'

@@ -1,7 +1,8 @@
 import { z } from 'zod'
-import { refuseWithoutQuorum, someNode } from '../../src/cluster/guests/ha-state.ts'
+import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { someNode } from '../../src/core/evidence/node-liveness.ts'
 import { reads } from '../../src/core/needs.ts'
 import haArm from '../../workers/ha/ha-arm.ts'
 

@@ -6,7 +6,7 @@ import { optionalField, type Tone } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
-import type { TaskFilter } from '../../src/proxmox/port.ts'
+import type { TaskFilter } from '../../src/proxmox/calls/task.ts'
 import {
   findTaskVmid,
   readTasks,

@@ -8,7 +8,8 @@ import { reads } from '../../src/core/needs.ts'
 import { redact } from '../../src/core/redact.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import type { Proxmox, Resources, Task, TaskFilter, TaskLog } from '../../src/proxmox/port.ts'
+import type { TaskFilter } from '../../src/proxmox/calls/task.ts'
+import type { Proxmox, Resources, Task, TaskLog } from '../../src/proxmox/port.ts'
 import {
   findTask,
   findTaskVmid,

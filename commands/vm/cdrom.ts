@@ -2,7 +2,6 @@ import { z } from 'zod'
 import { bootOrderWith, freePlace, isMissingFromBootOrder, noDisc } from '../../src/cluster/guests/cdrom.ts'
 import type { CdromDrive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
-import { isDriversIso } from '../../src/cluster/guests/create/presets.ts'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import {
   decidedOn,
@@ -15,7 +14,7 @@ import {
 import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { findStartBlockers, isLocalStorage } from '../../src/cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
-import { findIso, isIsoNamed, isosOn } from '../../src/cluster/storage/iso.ts'
+import { findIso, isDriversIso, isIsoNamed, isosOn } from '../../src/cluster/storage/iso.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { optionalField, withTextForPrograms } from '../../src/core/message.ts'

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { type Language, spoken } from '../core/language.ts'
 import type { Dispatch } from '../dialog/dispatch.ts'
+import { languageOfLine } from '../dialog/resolver/guess-line.ts'
 import type { DispatchServices } from '../orders/events.ts'
-import { languageOfLine } from '../orders/read-order.ts'
 
 type Handler = Pick<Dispatch, 'say' | 'click'>
 

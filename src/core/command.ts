@@ -1,6 +1,5 @@
 import type { z } from 'zod'
-import type { Sentence } from '../syntax/refusal.ts'
-import type { Refused } from './errors.ts'
+import type { Refused, Sentence } from './errors.ts'
 import type { Bilingual, Language, Locale, Same, Values } from './language.ts'
 import type { Field, Message } from './message.ts'
 import type { Need } from './needs.ts'

@@ -59,3 +59,9 @@ export class Cancelled extends Error {
 export class LostJob extends Error {
   override readonly name = 'LostJob'
 }
+
+/**
+ * `hint` is the next step: a line to paste, `LINE   # remark`, or a sentence with its lines in backticks.
+ * `button` is the label of a button that runs its first line.
+ */
+export type Sentence = { says: string; hint: string; button?: string }

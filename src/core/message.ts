@@ -282,3 +282,10 @@ export interface ListedMessage {
   /** Shown to this person only, where the chat knows who is reading. */
   onlyTo?: string
 }
+
+/** Adds a field for programs and for people, who may see an abridged card. */
+export function withField<Card extends Partial<Message>>(card: Card, field: Field): Card {
+  const marked = { ...card, fields: [...(card.fields ?? []), field] }
+  if (card.abridged) marked.abridged = { ...card.abridged, fields: [...(card.abridged.fields ?? []), field] }
+  return marked
+}

@@ -1,4 +1,3 @@
-import type { Catalogue, Entry } from '../syntax/catalogue.ts'
 import type { JobRequest, Worker } from './worker.ts'
 
 /**
@@ -37,7 +36,7 @@ export function isForRoot({ worker, payload }: JobRequest): boolean {
 /** Whether a worker's jobs change access rights, for which there is a separate token. */
 export const isForAccess = ({ needs }: Pick<Worker, 'needs'>): boolean => needs?.some(needsAccessToken) ?? false
 
-const needsAccessToken = (need: Need): boolean => 'path' in need && need.token === 'access'
+export const needsAccessToken = (need: Need): boolean => 'path' in need && need.token === 'access'
 
 interface NarrowedWorker extends Pick<Worker, 'needs'> {
   narrows: Pick<Worker, 'needs'>
@@ -48,29 +47,6 @@ export const narrowWorker = (worker: Pick<Worker, 'needs'>, needs: readonly Need
   narrows: worker,
   needs,
 })
-
-/** The workers that run a command's jobs, according to `workers` and its examples. */
-export function workersOf({ command }: Entry, catalogue: Catalogue): Pick<Worker, 'needs'>[] {
-  const declared = command.workers ?? []
-  const narrowed = new Set(declared.flatMap((worker) => ('narrows' in worker ? [worker.narrows] : [])))
-
-  const namesInExamples = new Set(command.examples.flatMap(({ plans }) => plans ?? []))
-  const inExamples = [...namesInExamples].flatMap((name) => catalogue.worker(name) ?? [])
-  return [...declared, ...inExamples.filter((worker) => !narrowed.has(worker))]
-}
-
-export type TokenKind = 'read' | 'act' | 'access'
-
-/** What a command needs of each token: the reading one for its plan, the acting one for its jobs, one for access. */
-export function needsOf(entry: Entry, catalogue: Catalogue): Record<TokenKind, readonly Need[]> {
-  const workers = workersOf(entry, catalogue)
-  const jobNeeds = workers.flatMap(({ needs }) => needs ?? [])
-  return {
-    read: entry.command.needs ?? [],
-    act: workers.length === 0 ? [] : [...everyJob, ...jobNeeds.filter((need) => !needsAccessToken(need))],
-    access: jobNeeds.filter(needsAccessToken),
-  }
-}
 
 /** Each path once, with all the privileges that Proxmox VE `major` asks for on it; both sorted. */
 export function privilegesByPath(needs: readonly Need[], major: number): { path: string; privileges: string[] }[] {
@@ -84,10 +60,4 @@ export function privilegesByPath(needs: readonly Need[], major: number): { path:
   return [...paths]
     .map(([path, privileges]) => ({ path, privileges: [...privileges].sort() }))
     .sort((a, b) => a.path.localeCompare(b.path))
-}
-
-/** What a role for one of the tokens must hold so that every command works. */
-export function everyPrivilege(catalogue: Catalogue, kind: TokenKind, major: number): string[] {
-  const needs = catalogue.entries.flatMap((entry) => needsOf(entry, catalogue)[kind])
-  return [...new Set(privilegesByPath(needs, major).flatMap(({ privileges }) => privileges))].sort()
 }

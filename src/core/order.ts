@@ -1,8 +1,6 @@
-import type { Within } from '../orders/rights.ts'
-import type { SeenGuests } from './guests/guest-identity.ts'
 import type { Language } from './language.ts'
 import type { Field, Target } from './message.ts'
-import type { Identity, Role } from './roles.ts'
+import type { Identity, Role, Within } from './roles.ts'
 
 /**
  * What a person asked for: one line of text once its command is found, unchanged from the parser to the worker. Plain JSON,
@@ -135,3 +133,12 @@ export const jobIdOf = ({ card, run = 0 }: Pick<Order, 'card' | 'run'>): string 
 
 /** Queues a job. The same id twice is one job. */
 export type Enqueue = (job: OrderedJob) => Promise<{ added: boolean; position: number }>
+
+/** The guests that had these VMIDs at one moment. They stay the same when they are renamed, migrated or restored. */
+export interface SeenGuests {
+  vmids: number[]
+  /** On the cluster's clock. */
+  atSeconds: number
+  /** The name of a snapshot of theirs that is meant too. */
+  snapshot?: string | undefined
+}

@@ -249,3 +249,14 @@ const isWithinLimit = (value: string, limit: readonly string[] | undefined): boo
 
 const includesAllPools = (granted: readonly string[], pools: Place['pools']): boolean =>
   pools !== undefined && pools.length > 0 && pools.every((pool) => pool !== undefined && granted.includes(pool))
+
+export interface PooledGuest {
+  vmid: number
+  pool?: string
+}
+
+/** The guests that an order acts on, with the pools that they were in at that time, and the pools that it names. */
+export interface Within {
+  guests: readonly PooledGuest[]
+  pools: readonly string[]
+}

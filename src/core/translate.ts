@@ -1,4 +1,4 @@
-import type { Sentence } from '../syntax/refusal.ts'
+import type { Sentence } from './errors.ts'
 import type { Same } from './language.ts'
 
 /** The errors in a second language. For most of them a text is enough: the next step is the same command. */

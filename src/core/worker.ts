@@ -3,15 +3,14 @@
  * again from the start, and `step`, `effect` and `change` return what was stored, so that Proxmox gets no call twice.
  */
 import type { z } from 'zod'
-import type { Within } from '../orders/rights.ts'
-import type { Sentence } from '../syntax/refusal.ts'
+import type { Sentence } from './errors.ts'
 import type { ExpectationLimit, ExpectedChange } from './expected.ts'
 import type { Bilingual, Language, Same, Values } from './language.ts'
 import type { Action, Field, Message, MessageError, Progress, Target } from './message.ts'
 import type { Need } from './needs.ts'
 import type { Observed } from './observed.ts'
 import type { ProxmoxAccessPort, ProxmoxPort, ProxmoxRootPort, ProxmoxWriterPort, Words } from './ports.ts'
-import type { Identity } from './roles.ts'
+import type { Identity, Within } from './roles.ts'
 import type { Secret } from './secret.ts'
 
 /** The texts of a worker in one language: a label for each step in their order, and `done` as the title of a success. */

@@ -1,8 +1,8 @@
 /** Finds the guests and the snapshot that an order is about, so that no command has to name them. */
 import { z } from 'zod'
 import { guestsCalled, readResources } from '../core/guests/find.ts'
-import { findReplacedGuests, requireSameGuests, type SeenGuests } from '../core/guests/guest-identity.ts'
-import type { Order, OrderedJob } from '../core/order.ts'
+import { findReplacedGuests, requireSameGuests } from '../core/guests/guest-identity.ts'
+import type { Order, OrderedJob, SeenGuests } from '../core/order.ts'
 import { describeArg } from '../core/values/args.ts'
 import type { JobRequest, Worker } from '../core/worker.ts'
 import type { DispatchServices } from './events.ts'

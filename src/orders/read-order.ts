@@ -4,7 +4,6 @@ import type { Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order } from '../core/order.ts'
 import type { Identity } from '../core/roles.ts'
-import { detectLanguage, interpret } from '../dialog/resolver/interpret.ts'
 import type { Catalogue, Entry } from '../syntax/catalogue.ts'
 import { assignArguments, type Token, tokenize } from '../syntax/parse.ts'
 import { unwrapLine } from '../syntax/pasted.ts'
@@ -76,27 +75,6 @@ export async function readLocale(
   const chosen = await bestEffort(preferences.language(identity), 'another language will do')
   const language = chosen ?? person?.language ?? spoken(...locales) ?? channels.languageOf(target) ?? 'en'
   return { language, tz: person?.tz ?? defaultTz }
-}
-
-/** How to answer a line: in the language that it is written in, if its words tell, else in the person's. */
-export async function readLocaleForLine(typed: TypedLine, services: DispatchServices): Promise<Locale> {
-  const locale = await readLocale(typed, services)
-  return { ...locale, language: languageOfLine(typed.text, services.catalogue) ?? locale.language }
-}
-
-/** Finds the language that the words of a line show. An English command shows none, because everybody types those. */
-export function languageOfLine(text: string, catalogue: Catalogue): Language | undefined {
-  const read = tryReadLine(text, catalogue)
-  return read ? read.language : detectLanguage(unwrapLine(text), catalogue)
-}
-
-/** The command that a line orders, or that it most likely means whatever the names in the cluster are. */
-export function guessCommand(text: string, catalogue: Catalogue): Entry | undefined {
-  const read = tryReadLine(text, catalogue)
-  if (read) return read.entry
-
-  const { verdict, readings } = interpret(unwrapLine(text), catalogue)
-  return verdict === 'sure' ? readings[0]?.entry : undefined
 }
 
 /** The command of a line and what is left for its arguments. */

@@ -7,6 +7,7 @@ import type { Language } from '../core/language.ts'
 import type { Target } from '../core/message.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
+import type { PooledGuest, Within } from '../core/roles.ts'
 import { type Access, holds, type Identity, type Needed, type Place, type Role, upsRule } from '../core/roles.ts'
 import type { Services } from '../core/services.ts'
 import { describeArg } from '../core/values/args.ts'
@@ -168,17 +169,6 @@ export async function stillAllowed(
     return new Refused('not-allowed', { command: job.path, needs, have: role ?? '-', who })
   }
   return undefined
-}
-
-interface PooledGuest {
-  vmid: number
-  pool?: string
-}
-
-/** The guests that an order acts on, with the pools that they were in at that time, and the pools that it names. */
-export interface Within {
-  guests: readonly PooledGuest[]
-  pools: readonly string[]
 }
 
 /** The pools that a limited role must include, all of them; `undefined` (a guest in no pool) is in no limited role. */

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { CallOptions, Proxmox } from './port.ts'
+import type { CallOptions } from './http/call-options.ts'
+import type { Proxmox } from './port.ts'
 
 /** The current request for a list, and the last list that arrived. */
 interface Cached {

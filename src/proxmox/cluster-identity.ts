@@ -9,7 +9,8 @@
 import { Refused, Unavailable } from '../core/errors.ts'
 import { listUpNodes } from '../core/evidence/node-liveness.ts'
 import { observe } from '../core/observed.ts'
-import type { CallOptions, ClusterStatus, Proxmox, ProxmoxRoot } from './port.ts'
+import type { CallOptions } from './http/call-options.ts'
+import type { ClusterStatus, Proxmox, ProxmoxRoot } from './port.ts'
 
 interface Identity extends ClusterStatus {
   /** The fingerprint of pve-root-ca.pem. */

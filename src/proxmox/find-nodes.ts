@@ -1,10 +1,10 @@
 import { listAbsentNodes } from '../core/evidence/node-liveness.ts'
 import { observe } from '../core/observed.ts'
 import type { Client } from './calls/api.ts'
+import type { CallOptions } from './http/call-options.ts'
 import type { Endpoints } from './http/endpoints.ts'
 import type { RequestOptions } from './http/engine.ts'
 import type { KnownNodes } from './http/known-nodes.ts'
-import type { CallOptions } from './port.ts'
 import { type ClusterStatus, ClusterStatusReply, type JoinInfo } from './replies/cluster.ts'
 import { HaStatusReply } from './replies/ha.ts'
 

@@ -2,8 +2,8 @@ import { listAbsentNodes, listUpNodes } from '../core/evidence/node-liveness.ts'
 import { bestEffort } from '../core/observed.ts'
 import { requestEach } from '../core/parallel.ts'
 import type { Client } from './calls/api.ts'
+import type { CallOptions } from './http/call-options.ts'
 import type { RequestOptions } from './http/engine.ts'
-import type { CallOptions } from './port.ts'
 import { ClusterStatusReply } from './replies/cluster.ts'
 import {
   GuestStatisticsReply,

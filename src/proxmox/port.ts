@@ -21,6 +21,7 @@ import type { storageReads, storageWrites } from './calls/storage.ts'
 import type { taskReads, taskWrites } from './calls/task.ts'
 import type { usageReads } from './calls/usage.ts'
 import type { nodeReads } from './find-nodes.ts'
+import type { CallOptions } from './http/call-options.ts'
 import type { Version } from './replies/cluster.ts'
 
 export type * from './replies/access.ts'
@@ -36,35 +37,6 @@ export type * from './replies/resources.ts'
 export type * from './replies/storage.ts'
 export type * from './replies/task.ts'
 export type * from './replies/usage.ts'
-
-export interface CallOptions {
-  signal?: AbortSignal
-  /** Milliseconds over headers and body together, and over all endpoints that are tried. */
-  timeoutMs?: number
-  /** The node to ask first, if one of the endpoints is its own. */
-  prefer?: string
-  /** Nodes to ask last: one that a drill shuts down, or one whose answer another node should confirm. */
-  avoid?: readonly string[]
-}
-
-/** Parameters as Proxmox names them. `undefined` is omitted, booleans are sent as 0 and 1. */
-export type Params = Record<string, string | number | boolean | undefined>
-
-export interface GuestRef {
-  node: string
-  kind: 'qemu' | 'lxc'
-  vmid: number
-}
-
-export interface TaskFilter {
-  source?: 'archive' | 'active' | 'all'
-  /** Seconds on the node's clock. */
-  since?: number
-  vmid?: number
-  typefilter?: string
-  limit?: number
-  start?: number
-}
 
 /** Features of the cluster's version. Whether HA can be disarmed shows in the `fencing` entry of the HA status. */
 export interface Capabilities {

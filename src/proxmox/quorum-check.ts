@@ -1,5 +1,6 @@
 import { bestEffort } from '../core/observed.ts'
-import type { CallOptions, ClusterStatus, Proxmox } from './port.ts'
+import type { CallOptions } from './http/call-options.ts'
+import type { ClusterStatus, Proxmox } from './port.ts'
 import { compareNames } from './replies/stable-order.ts'
 
 /** Calls about the whole cluster, which a node without quorum answers with its last known data. */

@@ -9,7 +9,8 @@ import type { Auth } from './http/credentials.ts'
 import { Endpoints } from './http/endpoints.ts'
 import { Engine } from './http/engine.ts'
 import type { TrustedNode } from './http/login.ts'
-import type { Params, Proxmox } from './port.ts'
+import type { Params } from './http/params.ts'
+import type { Proxmox } from './port.ts'
 import { parseReply } from './replies/parse.ts'
 
 export interface ApiToken {

@@ -2,7 +2,7 @@
 import { findProcess, formatSid, type GuestConfig } from './model/guests.ts'
 import { type ClusterConfig, isQuorate, isRunning, nodeByName, type SimCluster, type SimNode } from './model/model.ts'
 import { findBacking, isBlockedByStorage, isStorageOnNode, type StorageEntry } from './model/storages.ts'
-import type { TaskRecord } from './system/tasks.ts'
+import type { TaskRecord } from './model/task-record.ts'
 import { measureUps, type UpsMeasures } from './ups/battery.ts'
 
 export interface LabState {

@@ -4,9 +4,10 @@ import { deserialize, serialize } from 'node:v8'
 import { createRandom } from './base/random.ts'
 import { isBootTask, startGuestsAtBoot } from './endpoints/guests/node-guests.ts'
 import { emit, isQuorate, isRunning, type SimCluster, type SimNode } from './model/model.ts'
+import type { TaskRecord } from './model/task-record.ts'
 import { sideBySide } from './side-by-side.ts'
 import { type RunningSim, startSim } from './sim.ts'
-import { isTaskRunning, type TaskRecord } from './system/tasks.ts'
+import { isTaskRunning } from './system/tasks.ts'
 
 interface SavedCluster {
   /** The secrets of the tokens and root's password follow from it. */

@@ -1,5 +1,6 @@
 /** Turns a refusal, which is a code and its values, into what a person reads: what happened, the next step, and its buttons. */
 
+import type { Sentence } from '../core/errors.ts'
 import { Refused, type Unavailable } from '../core/errors.ts'
 import { fill, type Language, spoken, type Values } from '../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError } from '../core/message.ts'
@@ -11,11 +12,6 @@ import { findLinesInProse } from './lines-in-prose.ts'
 import { assignArguments, convertArguments, listMissingArguments, tokenize } from './parse.ts'
 import { spellKey, spellOption } from './spanish-arguments.ts'
 
-/**
- * `hint` is the next step: a line to paste, `LINE   # remark`, or a sentence with its lines in backticks.
- * `button` is the label of a button that runs its first line.
- */
-export type Sentence = { says: string; hint: string; button?: string }
 /** Words by code of the command or worker at hand; they come before the shared ones. */
 export type OwnWords = Readonly<Record<string, Sentence>> | undefined
 

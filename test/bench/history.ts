@@ -7,7 +7,7 @@ import type { Seal } from '../../src/engine/store/seal.ts'
 import { applyEvents } from '../../src/features/incidents/apply-events.ts'
 import type { IncidentStore } from '../../src/features/incidents/incident-store.ts'
 import type { SimCluster, SimNode } from '../../src/simulator/model/model.ts'
-import type { TaskRecord } from '../../src/simulator/system/tasks.ts'
+import type { TaskRecord } from '../../src/simulator/model/task-record.ts'
 import { formatUpid } from '../fixtures/format-upid.ts'
 import { vmids } from './large-cluster.ts'
 

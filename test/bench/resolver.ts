@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { loadCatalogue } from '../../src/app/runtime.ts'
+import { languageOfLine } from '../../src/dialog/resolver/guess-line.ts'
 import { interpret } from '../../src/dialog/resolver/interpret.ts'
-import { languageOfLine } from '../../src/orders/read-order.ts'
 import { inventory as small } from '../core/resolver/inventory.ts'
 import { type Figure, percentiles, round } from './figures.ts'
 

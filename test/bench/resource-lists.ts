@@ -1,5 +1,5 @@
+import type { Reply } from '../../src/simulator/base/reply.ts'
 import type { SimCluster } from '../../src/simulator/model/model.ts'
-import type { Reply } from '../../src/simulator/requests/router.ts'
 import { until } from '../until.ts'
 
 /** As long as the figures of pvestatd last. */

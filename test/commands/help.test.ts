@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, test } from 'vitest'
 import { forPeople, type Message } from '../../src/core/message.ts'
-import { withHintButtons } from '../../src/dialog/cards/hint-buttons.ts'
+import { withHintButtons } from '../../src/dialog/buttons/hint-buttons.ts'
 import { spellMessage } from '../../src/syntax/spell-message.ts'
 import { CommandHarness, catalogue, words } from './fixtures/harness.ts'
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { Reply } from '../../src/simulator/base/reply.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
-import { Reply } from '../../src/simulator/requests/router.ts'
 import { fieldOf } from '../cluster/guests/installation.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'

@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { replan } from '../../src/orders/replan.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
-import { Reply } from '../../src/simulator/requests/router.ts'
+import { Reply } from '../../src/simulator/base/reply.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 const GiB = 1024 ** 3

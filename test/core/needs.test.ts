@@ -2,9 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
-import { everyJob, type Need, needsOf, workersOf } from '../../src/core/needs.ts'
+import { everyJob, type Need } from '../../src/core/needs.ts'
 import { loadSchema } from '../../src/simulator/schema/load.ts'
 import { BUILT_IN_ROLES } from '../../src/simulator/system/roles.ts'
+import { needsOf, workersOf } from '../../src/syntax/command-needs.ts'
 
 const catalogue = await loadCatalogue()
 const schema = loadSchema('9.2')

@@ -1,5 +1,5 @@
 /** Finds where a reply of Proxmox has a good state, so that a test can put another word there. */
-import type { Reply } from '../../src/simulator/requests/router.ts'
+import type { Reply } from '../../src/simulator/base/reply.ts'
 
 type Json = Reply['data']
 

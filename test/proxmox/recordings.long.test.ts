@@ -4,7 +4,6 @@ import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import type { PveError } from '../../src/proxmox/errors/errors.ts'
-import type { Reply } from '../../src/proxmox/http/answer.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
 import { ClusterStatusReply } from '../../src/proxmox/replies/cluster.ts'
 import { HaStatusReply, ManagerStatusReply } from '../../src/proxmox/replies/ha.ts'
@@ -16,6 +15,7 @@ import {
   HaRulesReply,
 } from '../../src/proxmox/replies/ha-config.ts'
 import { parseReply } from '../../src/proxmox/replies/parse.ts'
+import type { Reply } from '../../src/proxmox/replies/reply.ts'
 import { createAuthority, failureOf, startNode, type TestNode } from './server.ts'
 
 /** What real Proxmox answered (test/recordings), given out again by a server to the real client. */

@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest'
+import type { TaskFilter } from '../../src/proxmox/calls/task.ts'
 import { PveError, Unreachable } from '../../src/proxmox/errors/errors.ts'
-import type { Proxmox, Task, TaskFilter, TaskLog, Upid } from '../../src/proxmox/port.ts'
+import type { Proxmox, Task, TaskLog, Upid } from '../../src/proxmox/port.ts'
 import { parseUpid } from '../../src/proxmox/replies/upid.ts'
 import { percentOf } from '../../src/proxmox/tasks/progress.ts'
 import {

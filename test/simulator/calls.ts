@@ -1,6 +1,8 @@
 /** Calls the API of a simulated cluster and waits for its tasks. */
+
+import type { TaskRecord } from '../../src/simulator/model/task-record.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
-import { findTask, type TaskRecord } from '../../src/simulator/system/tasks.ts'
+import { findTask } from '../../src/simulator/system/tasks.ts'
 import { type Answer, Player } from './replay.ts'
 
 /** Valid values for the parameters in paths. The objects need not exist. */

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
+import type { Json } from '../../src/simulator/base/reply.ts'
 import { routes } from '../../src/simulator/endpoints/ha/ha-read.ts'
 import { routes as ruleRoutes } from '../../src/simulator/endpoints/ha/ha-rules.ts'
 import type { ConfigKeys } from '../../src/simulator/model/guests.ts'
@@ -13,7 +14,7 @@ import {
   type SimCluster,
   type SimNode,
 } from '../../src/simulator/model/model.ts'
-import { type Context, type Json, makeContext } from '../../src/simulator/requests/router.ts'
+import { type Context, makeContext } from '../../src/simulator/requests/router.ts'
 
 const FOLDER = new URL('../recordings/ha-timelines/', import.meta.url)
 const scenarios = readdirSync(FOLDER).sort()

@@ -7,8 +7,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { cutNetwork, cutPower, healNetwork, powerOn, shutDown } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { exhaustMemory, hangNetworkCard } from '../../src/simulator/faults/node-faults.ts'
 import { appendLog, writeLog } from '../../src/simulator/logs/journal.ts'
+import { logTime } from '../../src/simulator/logs/local-time.ts'
 import { restoreCluster, saveCluster } from '../../src/simulator/saved-cluster.ts'
-import { logTime } from '../../src/simulator/system/tasks.ts'
 import { StillLab } from './still-lab.ts'
 
 let lab: StillLab

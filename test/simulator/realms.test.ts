@@ -1,6 +1,6 @@
 /** Realms of the simulated cluster: texts of Proxmox's API, its task's lines, and who may. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { everyPrivilege } from '../../src/core/needs.ts'
+import { everyPrivilege } from '../../src/syntax/command-needs.ts'
 import { catalogue } from '../commands/fixtures/harness.ts'
 import { Caller } from './calls.ts'
 import { startTestSim } from './test-sim.ts'

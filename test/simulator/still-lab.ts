@@ -1,8 +1,8 @@
 /** A simulated cluster whose clock stands still, with the calls that the tests of logs and faults share. */
 import { findGuestOnNode } from '../../src/simulator/endpoints/guests/guest-configs.ts'
 import type { NodeContext } from '../../src/simulator/model/model.ts'
+import type { TaskRecord } from '../../src/simulator/model/task-record.ts'
 import type { SchemaVersion } from '../../src/simulator/schema/load.ts'
-import type { TaskRecord } from '../../src/simulator/system/tasks.ts'
 import { Caller } from './calls.ts'
 import { startTestSim } from './test-sim.ts'
 

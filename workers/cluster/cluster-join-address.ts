@@ -4,13 +4,13 @@ import { formatAddress, ipOf, isNodeName, NewHost } from '../../src/cluster/node
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { openNewHostAccess } from '../../src/cluster/nodes/membership/new-host-access.ts'
 import { clusterErrorsEn, clusterErrorsEs } from '../../src/cluster/nodes/membership/texts.ts'
+import type { Sentence } from '../../src/core/errors.ts'
 import { Refused } from '../../src/core/errors.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import type { Secret } from '../../src/core/secret.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { CertificateMismatch } from '../../src/proxmox/errors/errors.ts'
 import { isProxmoxVe } from '../../src/proxmox/http/login.ts'
-import type { Sentence } from '../../src/syntax/refusal.ts'
 import clusterJoin from './cluster-join.ts'
 
 const { en, es } = clusterJoin.text

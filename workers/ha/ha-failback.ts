@@ -1,12 +1,7 @@
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
-import {
-  type MoveFromNode,
-  movedWithinMs,
-  moveGuests,
-  moveSchema,
-  warnOfMovedGuests,
-} from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { type MoveFromNode, moveSchema } from '../../src/cluster/ha/planned-move.ts'
+import { movedWithinMs, moveGuests, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'

@@ -1,13 +1,9 @@
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { marked } from '../../src/cluster/ha/drain.ts'
+import { moveSchema } from '../../src/cluster/ha/planned-move.ts'
 import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
-import {
-  movedWithinMs,
-  moveGuests,
-  moveSchema,
-  warnOfMovedGuests,
-} from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { movedWithinMs, moveGuests, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'

@@ -1,9 +1,10 @@
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { Language, Values } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
+import { guessCommand, readLocaleForLine } from '../../dialog/resolver/guess-line.ts'
 import { type NoticeCode, refusal } from '../../features/course/classroom/notices.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { answerCardKey, guessCommand, readLocale, readLocaleForLine } from '../../orders/read-order.ts'
+import { answerCardKey, readLocale } from '../../orders/read-order.ts'
 
 /** The first word of the command that a line orders, in English. Empty if it orders none. */
 export const groupOf = (line: string, { catalogue }: DispatchServices): string =>

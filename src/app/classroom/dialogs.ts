@@ -1,6 +1,6 @@
 /** Slack and Discord ask for forms and completions before the inbox has the event, so these are routed here. */
 import { type ArgumentHelp, argumentHelp } from '../../chat/discord/argument-help.ts'
-import { Forms } from '../../dialog/cards/forms.ts'
+import { Forms } from '../../dialog/forms.ts'
 import { conversationOf, type Speaker } from '../../features/course/classroom/conversation.ts'
 import { type NoteForm, noteForm } from '../../features/incidents/cards/incident-clicks.ts'
 import type { DispatchServices } from '../../orders/events.ts'

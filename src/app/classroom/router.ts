@@ -2,6 +2,7 @@
 
 import type { Identity, Membership } from '../../core/roles.ts'
 import { Dispatch } from '../../dialog/dispatch.ts'
+import { guessCommand } from '../../dialog/resolver/guess-line.ts'
 import { findAnsweredButton } from '../../dialog/resolver/replies.ts'
 import { Inbox } from '../../engine/messaging/inbox.ts'
 import {
@@ -12,7 +13,6 @@ import {
 } from '../../features/course/classroom/conversation.ts'
 import { originalCard } from '../../orders/approvals.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { guessCommand } from '../../orders/read-order.ts'
 import { groupOf, refuse } from './answers.ts'
 import { classPrefixOf, hostClass } from './hosting.ts'
 import type { Host } from './installation.ts'

@@ -13,12 +13,13 @@ import { cutNetwork, cutPower, healNetwork, powerOn } from '../../simulator/endp
 import { freeOn } from '../../simulator/endpoints/storage/storage-volumes.ts'
 import { crashGuest, freezeVm } from '../../simulator/faults/guest-faults.ts'
 import { fillStorage } from '../../simulator/faults/storage-faults.ts'
+import { logTime } from '../../simulator/logs/local-time.ts'
 import { nodeByName, type SimCluster, type SimNode } from '../../simulator/model/model.ts'
 import { findBacking } from '../../simulator/model/storages.ts'
 import { dispatch } from '../../simulator/requests/dispatch.ts'
 import { settle } from '../../simulator/saved-cluster.ts'
 import { loadSchema } from '../../simulator/schema/load.ts'
-import { hasFailed, logTime } from '../../simulator/system/tasks.ts'
+import { hasFailed } from '../../simulator/system/tasks.ts'
 
 export async function runStep(cluster: SimCluster, step: StartingStep): Promise<void> {
   switch (step.kind) {

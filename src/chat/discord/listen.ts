@@ -1,6 +1,6 @@
 import { GuildMemberFlags, type Interaction, MessageFlags } from 'discord.js'
 import type { Message } from '../../core/message.ts'
-import type { OpenForm } from '../../dialog/cards/forms.ts'
+import type { OpenForm } from '../../dialog/forms.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { Log } from '../cards.ts'

@@ -1,7 +1,7 @@
 import type { App, BlockAction } from '@slack/bolt'
 import type { ModalView } from '@slack/types'
 import { bestEffort } from '../../core/observed.ts'
-import type { OpenForm } from '../../dialog/cards/forms.ts'
+import type { OpenForm } from '../../dialog/forms.ts'
 import { say } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { classifyFailure } from './failure.ts'

@@ -1,5 +1,5 @@
 import type { App, webApi } from '@slack/bolt'
-import type { Forms, OpenForm } from '../../dialog/cards/forms.ts'
+import type { Forms, OpenForm } from '../../dialog/forms.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
 import type { Log } from '../cards.ts'
 import { say } from '../texts.ts'

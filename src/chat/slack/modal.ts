@@ -11,7 +11,7 @@ import type {
 } from '@slack/types'
 import { fill } from '../../core/language.ts'
 import type { FormField } from '../../core/message.ts'
-import type { OpenForm } from '../../dialog/cards/forms.ts'
+import type { OpenForm } from '../../dialog/forms.ts'
 import { say } from '../texts.ts'
 import { section } from './budget.ts'
 import { cutEscaped, plainText } from './texts.ts'

@@ -1,9 +1,10 @@
 /** Finds the privileges that an activity needs, and the smallest Proxmox role that has them. */
 
 import { Refused } from '../../core/errors.ts'
-import { type Need, needsOf, privilegesByPath } from '../../core/needs.ts'
+import { type Need, privilegesByPath } from '../../core/needs.ts'
 import type { AccessRole } from '../../proxmox/port.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
+import { needsOf } from '../../syntax/command-needs.ts'
 
 const configParts = ['CDROM', 'CPU', 'Cloudinit', 'Disk', 'HWType', 'Memory', 'Network', 'Options']
 

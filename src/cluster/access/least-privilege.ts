@@ -1,7 +1,8 @@
 /** Generates the `pveum` lines and the manual page that give Quorum only the privileges that its commands need. */
 
-import { everyPrivilege, needsOf, privilegesByPath } from '../../core/needs.ts'
+import { privilegesByPath } from '../../core/needs.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
+import { everyPrivilege, needsOf } from '../../syntax/command-needs.ts'
 import { addLogRoleLine, logRole } from './log-access.ts'
 
 /** The newest major version of Proxmox VE. */

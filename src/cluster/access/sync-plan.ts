@@ -1,7 +1,7 @@
 import type { CommandWords, PlanContext } from '../../core/command.ts'
+import { someNode } from '../../core/evidence/node-liveness.ts'
 import { type Bilingual, fill } from '../../core/language.ts'
 import { shellOptions } from '../../core/shell.ts'
-import { someNode } from '../guests/ha-state.ts'
 import { findDirectory, syncParams } from './realms.ts'
 
 /** What `access realm test` and `access realm sync` have in common. */

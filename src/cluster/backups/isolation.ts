@@ -1,5 +1,6 @@
 import { requestEach } from '../../core/parallel.ts'
-import type { GuestConfig, GuestRef, Params, Proxmox } from '../../proxmox/port.ts'
+import type { Params } from '../../proxmox/http/params.ts'
+import type { GuestConfig, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { printOptions } from '../guests/config/grammar.ts'
 import { parseConfig } from '../guests/config/parse.ts'
 

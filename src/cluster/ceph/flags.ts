@@ -1,5 +1,6 @@
 import type { ChangeEffect } from '../../core/worker.ts'
-import type { CallOptions, ProxmoxWriter } from '../../proxmox/port.ts'
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { ProxmoxWriter } from '../../proxmox/port.ts'
 
 /** The change that sets or clears one flag of Ceph, for `change` of a worker. */
 export function buildFlagChange(

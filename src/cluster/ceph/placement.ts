@@ -1,5 +1,7 @@
 /** Works out from the CRUSH map on which OSDs each Ceph pool keeps its data, and how many losses it survives. */
-import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
+
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
 import type { CephOsd, CephPool } from '../../proxmox/replies/ceph.ts'
 import type { CrushMap, CrushRule } from '../../proxmox/replies/ceph-crush.ts'
 import type { CephStatus } from '../../proxmox/replies/ceph-status.ts'

@@ -1,7 +1,8 @@
 /** Finds out whether the cluster has its own Ceph, and which node can answer questions about it. */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
-import type { CallOptions, Proxmox, StorageConfig } from '../../proxmox/port.ts'
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import type { CephState, CephStatus } from '../../proxmox/replies/ceph-status.ts'
 
 /** `silent`: its monitors do not answer. `unreadable`: the request failed for another reason. */

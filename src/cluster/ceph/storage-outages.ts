@@ -4,7 +4,8 @@
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { type Bilingual, fill, type Language } from '../../core/language.ts'
-import type { CallOptions, Resources } from '../../proxmox/port.ts'
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { Resources } from '../../proxmox/port.ts'
 import { listProblems } from './problems.ts'
 import { type CephReader, type CephReading, isCephType, readCeph } from './read.ts'
 import { judgeRedundancy } from './redundancy.ts'

@@ -1,6 +1,6 @@
 import type { GuestConfig } from '../../proxmox/port.ts'
+import { isDriversIso } from '../storage/iso.ts'
 import { parseConfig } from './config/parse.ts'
-import { isDriversIso } from './create/presets.ts'
 
 /** Proxmox's name for an empty CD-ROM drive. */
 export const noDisc = 'none'

@@ -1,6 +1,6 @@
 import { Refused } from '../../core/errors.ts'
 import { type HaVerdict, isFamiliarHaState, judgeHa } from '../../core/evidence/ha-protection.ts'
-import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
+import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { findGuest, readResources } from '../../core/guests/find.ts'
 import { observe, type Reason, unobserved } from '../../core/observed.ts'
 import type {
@@ -121,9 +121,6 @@ export function refuseWithoutQuorum({ entries }: Pick<HaSite, 'entries'>, cluste
   const quorum = entries.find(({ type }) => type === 'quorum')
   if (quorum && !quorum.quorate) throw new Refused('no-quorum', { cluster })
 }
-
-/** Any online node: its clock dates a job that runs on no node in particular. */
-export const someNode = ({ nodes }: Pick<HaSite, 'nodes'>): string => nodes.find(isUp)?.name ?? nodes[0]?.name ?? ''
 
 /** The name of an affinity rule, if Proxmox accepts it. @throws Refused `ha-bad-name` */
 export function ruleName(given: string): string {

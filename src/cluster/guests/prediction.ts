@@ -3,7 +3,6 @@ import { observe, type Reason } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Words } from '../../core/ports.ts'
 import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox } from '../../proxmox/port.ts'
-import { describeUnread } from '../ha/prediction/outlook.ts'
 import type { Voters } from '../hosts/quorum.ts'
 import { readVotersOf } from '../hosts/voters.ts'
 import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
@@ -89,4 +88,9 @@ export function describePrediction(prediction: Prediction, words: Words): [then:
   if (prediction.replica) reasons.push(replicas[prediction.replica])
 
   return [consequences.join('; '), reasons.join(' ')]
+}
+
+/** Words why something is unknown, as a sentence of its own. */
+export function describeUnread({ kind, detail }: Reason, { ha: { outlook } }: Words): string {
+  return fill(outlook.reason, { reason: fill(outlook.reasons[kind], { detail }) })
 }

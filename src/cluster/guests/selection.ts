@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { type DependentArguments, type Plan, run } from '../../core/command.ts'
 import { Refused } from '../../core/errors.ts'
+import { someNode } from '../../core/evidence/node-liveness.ts'
 import { findAnyNode, readResources, spellNodeName } from '../../core/guests/find.ts'
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
@@ -11,7 +12,6 @@ import { parseList } from './config/grammar.ts'
 import { guestTitle } from './guest.ts'
 import { changesGuest, type GuestPlan, type PlanDetails, type WithWords } from './guest-command.ts'
 import { GuestId, toGuestId } from './guest-job.ts'
-import { someNode } from './ha-state.ts'
 
 /** The arguments of a command that works on one guest or on many. */
 export const selectionArgs = {

@@ -5,6 +5,7 @@ import { readResources } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
+import { isOnLunOf } from '../storage/lun.ts'
 import { listNamesWithSameData } from '../storage/storage-compare.ts'
 import type { StorageSettings } from '../storage/storage-params.ts'
 import { type Drive, sourceOf } from './config/drives.ts'
@@ -183,10 +184,6 @@ async function refuseAffectedGuests(
   const possiblyAffected = unread.filter(({ node }) => supportedKinds.some((kind) => isAffected(kind, node)))
   refuseUnread(possiblyAffected, section.storage)
 }
-
-/** Whether this storage is a volume group on a LUN of the iSCSI storage `array`. */
-export const isOnLunOf = (array: string, { options }: Pick<StorageConfig, 'options'>): boolean =>
-  options.base?.startsWith(`${array}:`) === true
 
 /**
  * Refuses to delete a disk of an existing guest, even if it is detached, because a snapshot may need it. Also refuses

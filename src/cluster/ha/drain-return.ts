@@ -4,11 +4,11 @@ import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { freeMemoryOf } from '../guests/free-memory.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
-import type { MoveFromNode } from '../nodes/maintenance/move-guests.ts'
 import { allowedNodes, preferredNodes } from './affinity.ts'
 import { type ClusterModel, type ModelGuest, openNodesOf } from './cluster-model.ts'
 import type { Stay } from './drain.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from './migration.ts'
+import type { MoveFromNode } from './planned-move.ts'
 
 /** The HA ids of guests that were moved off a node, without those whose VMID is another guest by now. */
 export async function findUnreplacedGuests(

@@ -1,11 +1,11 @@
 /** Plans how guests return to the nodes where they ran before a failure. */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import type { MoveFromNode } from '../nodes/maintenance/move-guests.ts'
 import { allowedNodes, effectsOfMove } from './affinity.ts'
 import type { ClusterModel } from './cluster-model.ts'
 import type { Stay } from './drain.ts'
 import { planReturn } from './drain-return.ts'
 import type { MigrationFacts } from './migration.ts'
+import type { MoveFromNode } from './planned-move.ts'
 
 /** A guest that ran on `home` before a failure, and is not there now. */
 export interface AwayGuest {

@@ -4,7 +4,8 @@
  */
 
 import type { Language } from '../../core/language.ts'
-import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
 import { type CephLoss, isSafeLoss, readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
 import { readSite, type SiteFacts } from '../guests/prediction.ts'
 import type { Voters } from '../hosts/quorum.ts'

@@ -1,5 +1,6 @@
 import { observe } from '../../core/observed.ts'
-import type { CallOptions, ClusterStatus, Proxmox } from '../../proxmox/port.ts'
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { ClusterStatus, Proxmox } from '../../proxmox/port.ts'
 import { parseQdevice, type Voters } from './quorum.ts'
 
 /** Reads who votes in a cluster, its QDevice included. */

@@ -1,5 +1,5 @@
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
-import { isUp } from '../../core/evidence/node-liveness.ts'
+import { hasStatistics, isUp } from '../../core/evidence/node-liveness.ts'
 import { fill } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
 import type { Words } from '../../core/ports.ts'
@@ -13,9 +13,6 @@ export function describeNodeState({ name, status }: Node, drains: readonly Drain
   const state = words.nodeStates[status]
   return drains.some(({ node }) => node === name) ? fill(words.hosts.drainedState, { state }) : state
 }
-
-/** Whether the load of a node is current. An online node has none in its first seconds, or while its `pvestatd` hangs. */
-export const hasStatistics = (node: Node): boolean => isUp(node) && node.maxMemory > 0
 
 const nodeTones: Record<Node['status'], Tone> = { online: 'good', offline: 'bad', unknown: 'unknown' }
 

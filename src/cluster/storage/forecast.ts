@@ -1,7 +1,8 @@
 import { fill, type Locale } from '../../core/language.ts'
 import { formatDay } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
-import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
 import type { StorageSample } from '../../proxmox/replies/storage.ts'
 
 /** When a storage will be full if it keeps growing as it did lately. `steady`: not within a year. */

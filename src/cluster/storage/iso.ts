@@ -1,7 +1,6 @@
 import { closestMatches } from '../../core/closest-matches.ts'
 import { Refused } from '../../core/errors.ts'
 import type { Proxmox, StorageOnNode } from '../../proxmox/port.ts'
-import { driversAmong } from '../guests/create/presets.ts'
 import { isSameStorage, readVolumes } from './volumes.ts'
 
 export interface Iso {
@@ -76,3 +75,12 @@ export async function findDrivers(
   const found = volumes.find(({ volume }) => volume.volid === driversVolid)
   return found && { volid: found.volume.volid, storage: found.storage.storage, shared: found.storage.shared }
 }
+
+const driversIsoPattern = /[:/]virtio-win[^/]*\.iso$/i
+
+export const isDriversIso = (volid: string): boolean => driversIsoPattern.test(volid)
+
+/** `virtio-win.iso`, which is the stable version, else the one with the highest version in its name. */
+export const driversAmong = (volids: readonly string[]): string | undefined =>
+  volids.find((volid) => volid.endsWith('/virtio-win.iso')) ??
+  volids.filter(isDriversIso).toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]

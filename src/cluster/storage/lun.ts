@@ -1,6 +1,6 @@
 import { Refused } from '../../core/errors.ts'
 import { formatSize } from '../../core/values/args.ts'
-import type { Proxmox, Volume, VolumeGroup } from '../../proxmox/port.ts'
+import type { Proxmox, StorageConfig, Volume, VolumeGroup } from '../../proxmox/port.ts'
 
 /** A LUN, and what is known about its contents. */
 export interface Lun {
@@ -68,3 +68,7 @@ function identifyContents(
   if (otherGroup) throw new Refused('lun-of-another', { ...values, other: otherGroup.name })
   return 'unproved'
 }
+
+/** Whether this storage is a volume group on a LUN of the iSCSI storage `array`. */
+export const isOnLunOf = (array: string, { options }: Pick<StorageConfig, 'options'>): boolean =>
+  options.base?.startsWith(`${array}:`) === true

@@ -1,6 +1,6 @@
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
-import { isOnLunOf } from '../guests/storage-users.ts'
+import { isOnLunOf } from './lun.ts'
 import { listNamesWithSameData } from './storage-compare.ts'
 import { readState } from './storage-reach.ts'
 

@@ -1,7 +1,7 @@
 /** Table cells and fields that many cards show in the same way: usage, states and times. */
 
 import type { Locale } from '../language.ts'
-import type { Field, Message, Tone } from '../message.ts'
+import type { Field, Tone } from '../message.ts'
 import type { Cell } from '../table.ts'
 import { formatDay, type MomentStyle, moment } from '../time.ts'
 import { formatSize } from '../values/args.ts'
@@ -46,11 +46,4 @@ export function timeCells(timesMs: readonly number[], reader: Locale, style: Mom
     if (days[index] === days[index - 1]) cell.short = moment(ms, reader, 'time')
     return cell
   })
-}
-
-/** Adds a field for programs and for people, who may see an abridged card. */
-export function withField<Card extends Partial<Message>>(card: Card, field: Field): Card {
-  const marked = { ...card, fields: [...(card.fields ?? []), field] }
-  if (card.abridged) marked.abridged = { ...card.abridged, fields: [...(card.abridged.fields ?? []), field] }
-  return marked
 }

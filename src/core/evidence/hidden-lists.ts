@@ -5,10 +5,11 @@
  * looks empty and healthy. Only the token's permissions tell the two apart, so they are read together with that list, here and
  * for every command.
  */
-import { withField } from '../cards/marks.ts'
+
 import type { Command, Plan } from '../command.ts'
 import { type Bilingual, fill, type Language } from '../language.ts'
 import type { Field } from '../message.ts'
+import { withField } from '../message.ts'
 import { reads } from '../needs.ts'
 import { describeReason, type Observed, observe, type Reason } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'

@@ -55,3 +55,10 @@ export const listAbsentNodes = (nodes: readonly NamedNode[]): string[] =>
 /** The names of the nodes that are worth asking: those that are up, and those whose state is unknown. */
 export const listRemainingNodes = (nodes: readonly NamedNode[]): string[] =>
   nodes.filter((node) => !hasLeftCluster(node)).map(({ name }) => name)
+
+/** Whether the load of a node is current. An online node has none in its first seconds, or while its `pvestatd` hangs. */
+export const hasStatistics = (node: LivenessFacts & { maxMemory: number }): boolean => isUp(node) && node.maxMemory > 0
+
+/** Any online node: its clock dates a job that runs on no node in particular. */
+export const someNode = ({ nodes }: { nodes: readonly NamedNode[] }): string =>
+  nodes.find(isUp)?.name ?? nodes[0]?.name ?? ''

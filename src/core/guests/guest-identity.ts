@@ -2,19 +2,11 @@
 import { Refused } from '../errors.ts'
 import { hasLeftCluster } from '../evidence/node-liveness.ts'
 import type { Message } from '../message.ts'
+import type { SeenGuests } from '../order.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import { readResources } from './find.ts'
 import { isSameGuestSince, readVmidEvents } from './guest-history.ts'
-
-/** The guests that had these VMIDs at one moment. They stay the same when they are renamed, migrated or restored. */
-export interface SeenGuests {
-  vmids: number[]
-  /** On the cluster's clock. */
-  atSeconds: number
-  /** The name of a snapshot of theirs that is meant too. */
-  snapshot?: string | undefined
-}
 
 /** The cluster lists about 25 ended tasks of each node, so a shorter list is complete. */
 const completeListLength = 20

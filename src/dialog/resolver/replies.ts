@@ -6,7 +6,7 @@ import { plain } from '../../core/plain.ts'
 import type { CardClicks, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
-import { commandClicks } from '../cards/command-buttons.ts'
+import { commandClicks } from '../buttons/command-buttons.ts'
 
 /** "ok" and "dale" are left out, because people also say them about other things. */
 const yesPattern = /^(?:yes|yep|yeah|si|confirm|confirmar|confirmo)(?: (?:please|por favor|do it|hazlo))?$/

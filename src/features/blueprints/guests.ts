@@ -1,7 +1,8 @@
 /** Compares the VMs of a blueprint (a YAML file that describes a cluster) with the cluster, and plans the missing ones. */
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
-import { createLine, driversAmong, type Preset, wantsDrivers } from '../../cluster/guests/create/presets.ts'
+import { createLine, type Preset, wantsDrivers } from '../../cluster/guests/create/presets.ts'
 import { chooseBridge } from '../../cluster/guests/network.ts'
+import { driversAmong } from '../../cluster/storage/iso.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { formatSize, parseSize } from '../../core/values/args.ts'
 import type { GuestConfig } from '../../proxmox/port.ts'

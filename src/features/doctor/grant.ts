@@ -1,9 +1,9 @@
 /** Suggests the `pveum` commands that give an API token the privileges that it lacks. */
 import { logRole } from '../../cluster/access/log-access.ts'
 import { collectionOf, type TokenRights } from '../../cluster/access/rights.ts'
-import type { TokenKind } from '../../core/needs.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { AclEntry } from '../../proxmox/port.ts'
+import type { TokenKind } from '../../syntax/command-needs.ts'
 
 /** The role for each token. */
 export const roleFor: Readonly<Record<TokenKind, string>> = {

@@ -1,8 +1,9 @@
 /** The lines of the card of `status`. Their texts are those of the command. */
 import { describeCondition } from '../../cluster/guests/describe-guest.ts'
+import { describeUnread } from '../../cluster/guests/prediction.ts'
 import { isTroubled } from '../../cluster/guests/troubles.ts'
 import { listGuestsWithGap, listHaFaults } from '../../cluster/ha/describe-protection.ts'
-import { describeQuorum, describeUnread } from '../../cluster/ha/prediction/outlook.ts'
+import { describeQuorum } from '../../cluster/ha/prediction/outlook.ts'
 import { computeQuorum, type Voters } from '../../cluster/hosts/quorum.ts'
 import { nearlyFullPercent } from '../../core/cards/marks.ts'
 import { isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'

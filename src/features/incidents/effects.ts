@@ -1,12 +1,10 @@
-import type { ClusterEvent, EventKind, Severity } from '../../core/cluster-events.ts'
+import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import { fill } from '../../core/language.ts'
 import { readFault } from './faults/guest-fault.ts'
 import type { Problem } from './incidents.ts'
 
 /** What an event means for incidents. `placeholderValues` fills places such as `{node}`. */
 interface Effect {
-  /** Unless the configuration says otherwise. `info` begins no incident. */
-  severity: Severity
   /** Subject of the incident that it begins, unless it belongs to an existing one. */
   subject: string
   /** Key of the problem that it begins. */
@@ -21,99 +19,96 @@ interface Effect {
 
 const guestFaults = ['died {guest}', 'frozen {guest}', 'halted {guest}']
 
-export const effects: Readonly<Record<EventKind, Effect>> = {
-  'quorum.lost': { severity: 'critical', subject: 'quorum', begins: 'quorum' },
-  'quorum.back': { severity: 'info', subject: 'quorum', ends: ['quorum'] },
-  'quorum.margin': { severity: 'warning', subject: 'margin', begins: 'margin' },
-  'node.lost': { severity: 'critical', subject: 'node {node}', begins: 'node {node}', ends: ['lrm {node}'] },
-  'node.back': { severity: 'info', subject: 'node {node}', ends: ['node {node}', 'margin'], endsNodeFailure: true },
-  'node.removed': { severity: 'info', subject: 'node {node}', ends: ['node {node}'], endsNodeFailure: true },
-  'node.fencing': { severity: 'critical', subject: 'node {node}', begins: 'node {node}' },
-  'node.fenced': { severity: 'warning', subject: 'node {node}', begins: 'node {node}' },
-  'guest.recovered': { severity: 'warning', subject: 'node {from}', ends: ['guest {guest}'] },
-  'guest.running': { severity: 'info', subject: 'guest {guest}', ends: ['guest {guest}'] },
-  'guest.moved': { severity: 'info', subject: 'guest {guest}', ends: ['guest {guest}'] },
-  'guest.move-failed': { severity: 'warning', subject: 'guests on {node}', begins: 'guest {guest}', isHarmless: true },
-  'guest.error': { severity: 'critical', subject: 'guests on {node}', begins: 'guest {guest}' },
-  'guest.error-cleared': { severity: 'info', subject: 'guest {guest}', ends: ['guest {guest}'] },
-  'guest.no-target': { severity: 'critical', subject: 'guests on {node}', begins: 'guest {guest}' },
+const effects: Readonly<Record<EventKind, Effect>> = {
+  'quorum.lost': { subject: 'quorum', begins: 'quorum' },
+  'quorum.back': { subject: 'quorum', ends: ['quorum'] },
+  'quorum.margin': { subject: 'margin', begins: 'margin' },
+  'node.lost': { subject: 'node {node}', begins: 'node {node}', ends: ['lrm {node}'] },
+  'node.back': { subject: 'node {node}', ends: ['node {node}', 'margin'], endsNodeFailure: true },
+  'node.removed': { subject: 'node {node}', ends: ['node {node}'], endsNodeFailure: true },
+  'node.fencing': { subject: 'node {node}', begins: 'node {node}' },
+  'node.fenced': { subject: 'node {node}', begins: 'node {node}' },
+  'guest.recovered': { subject: 'node {from}', ends: ['guest {guest}'] },
+  'guest.running': { subject: 'guest {guest}', ends: ['guest {guest}'] },
+  'guest.moved': { subject: 'guest {guest}', ends: ['guest {guest}'] },
+  'guest.move-failed': { subject: 'guests on {node}', begins: 'guest {guest}', isHarmless: true },
+  'guest.error': { subject: 'guests on {node}', begins: 'guest {guest}' },
+  'guest.error-cleared': { subject: 'guest {guest}', ends: ['guest {guest}'] },
+  'guest.no-target': { subject: 'guests on {node}', begins: 'guest {guest}' },
   // HA freezes guests when their node reboots, so the loss of the node that follows belongs to the same incident.
-  'guest.frozen': { severity: 'warning', subject: 'node {node}', begins: 'guest {guest}' },
-  'guest.stuck': { severity: 'warning', subject: 'guests on {node}', begins: 'guest {guest}' },
-  'guest.not-started': { severity: 'critical', subject: 'guests on {node}', begins: 'guest {guest}' },
-  'guest.restarted': { severity: 'warning', subject: 'guest {guest}' },
-  'guest.unmanaged': { severity: 'info', subject: 'guest {guest}', ends: ['guest {guest}'] },
+  'guest.frozen': { subject: 'node {node}', begins: 'guest {guest}' },
+  'guest.stuck': { subject: 'guests on {node}', begins: 'guest {guest}' },
+  'guest.not-started': { subject: 'guests on {node}', begins: 'guest {guest}' },
+  'guest.restarted': { subject: 'guest {guest}' },
+  'guest.unmanaged': { subject: 'guest {guest}', ends: ['guest {guest}'] },
   'guest.died': {
-    severity: 'warning',
     subject: 'died {guest}',
     begins: 'died {guest}',
     ends: ['frozen {guest}', 'halted {guest}'],
   },
   'guest.io-error': {
-    severity: 'critical',
     subject: 'frozen {guest}',
     begins: 'frozen {guest}',
     ends: ['died {guest}', 'halted {guest}'],
   },
   'guest.halted': {
-    severity: 'critical',
     subject: 'halted {guest}',
     begins: 'halted {guest}',
     ends: ['died {guest}', 'frozen {guest}'],
   },
-  'guest.back': { severity: 'info', subject: 'fault {guest}', ends: guestFaults },
-  'guest.off': { severity: 'info', subject: 'fault {guest}', ends: guestFaults },
-  'guest.deleted': { severity: 'info', subject: 'fault {guest}', ends: guestFaults },
-  'master.changed': { severity: 'info', subject: 'master', ends: ['master'] },
-  'master.dead': { severity: 'critical', subject: 'master', begins: 'master' },
-  'master.back': { severity: 'info', subject: 'master', ends: ['master'] },
-  'lrm.dead': { severity: 'warning', subject: 'node {node}', begins: 'lrm {node}' },
-  'lrm.back': { severity: 'info', subject: 'node {node}', ends: ['lrm {node}'] },
-  'maintenance.on': { severity: 'info', subject: 'node {node}' },
-  'maintenance.off': { severity: 'info', subject: 'node {node}', ends: ['lrm {node}'] },
-  'ha.disarmed': { severity: 'warning', subject: 'ha', begins: 'ha' },
-  'ha.armed': { severity: 'info', subject: 'ha', ends: ['ha'] },
-  'cluster.unseen': { severity: 'critical', subject: 'unseen', begins: 'unseen' },
-  'cluster.seen': { severity: 'info', subject: 'unseen', ends: ['unseen'] },
-  'task.failed': { severity: 'warning', subject: 'tasks {guest}', begins: 'task {task}' },
-  'task.done': { severity: 'info', subject: 'tasks {guest}', ends: ['task {task}'] },
-  'storage.lost': { severity: 'warning', subject: 'storage {storage}', begins: 'storage {storage} {node}' },
-  'storage.back': { severity: 'info', subject: 'storage {storage}', ends: ['storage {storage} {node}'] },
-  'qdevice.lost': { severity: 'warning', subject: 'qdevice', begins: 'qdevice' },
-  'qdevice.back': { severity: 'info', subject: 'qdevice', ends: ['qdevice', 'margin'] },
-  'replication.failed': { severity: 'warning', subject: 'replication {guest}', begins: 'replication {replication}' },
-  'replication.done': { severity: 'info', subject: 'replication {guest}', ends: ['replication {replication}'] },
-  'backup.failed': { severity: 'warning', subject: 'backup {node}', begins: 'backup {backup}' },
-  'backup.done': { severity: 'info', subject: 'backup {node}', ends: ['backup {backup}'] },
-  'drill.started': { severity: 'info', subject: 'cluster' },
-  'drill.ended': { severity: 'info', subject: 'cluster' },
-  'ceph.unavailable': { severity: 'critical', subject: 'ceph', begins: 'ceph.unavailable' },
-  'ceph.available': { severity: 'info', subject: 'ceph', ends: ['ceph.unavailable'] },
-  'ceph.degraded': { severity: 'warning', subject: 'ceph', begins: 'ceph.degraded' },
-  'ceph.recovered': { severity: 'info', subject: 'ceph', ends: ['ceph.degraded'] },
-  'ceph.osd-down': { severity: 'warning', subject: 'ceph', begins: 'ceph.osd-down {item}' },
-  'ceph.osd-up': { severity: 'info', subject: 'ceph', ends: ['ceph.osd-down {item}'] },
-  'ceph.mon-down': { severity: 'warning', subject: 'ceph', begins: 'ceph.mon-down {item}' },
-  'ceph.mon-up': { severity: 'info', subject: 'ceph', ends: ['ceph.mon-down {item}'] },
-  'ceph.full': { severity: 'critical', subject: 'ceph-space', begins: 'ceph.full' },
-  'ceph.full-cleared': { severity: 'info', subject: 'ceph-space', ends: ['ceph.full'] },
-  'ceph.full-soon': { severity: 'warning', subject: 'ceph-space', begins: 'ceph.full-soon' },
-  'ceph.space-ok': { severity: 'info', subject: 'ceph-space', ends: ['ceph.full-soon'] },
-  'ceph.unhealthy': { severity: 'warning', subject: 'ceph-check {item}', begins: 'ceph.unhealthy {item}' },
-  'ceph.check-cleared': { severity: 'info', subject: 'ceph-check {item}', ends: ['ceph.unhealthy {item}'] },
-  'ups.on-battery': { severity: 'critical', subject: 'power', begins: 'power' },
-  'ups.still-on-battery': { severity: 'warning', subject: 'power', begins: 'power' },
-  'ups.countdown': { severity: 'critical', subject: 'power', begins: 'power' },
-  'ups.silent': { severity: 'critical', subject: 'power', begins: 'power' },
-  'ups.back': { severity: 'info', subject: 'power', ends: ['power'] },
+  'guest.back': { subject: 'fault {guest}', ends: guestFaults },
+  'guest.off': { subject: 'fault {guest}', ends: guestFaults },
+  'guest.deleted': { subject: 'fault {guest}', ends: guestFaults },
+  'master.changed': { subject: 'master', ends: ['master'] },
+  'master.dead': { subject: 'master', begins: 'master' },
+  'master.back': { subject: 'master', ends: ['master'] },
+  'lrm.dead': { subject: 'node {node}', begins: 'lrm {node}' },
+  'lrm.back': { subject: 'node {node}', ends: ['lrm {node}'] },
+  'maintenance.on': { subject: 'node {node}' },
+  'maintenance.off': { subject: 'node {node}', ends: ['lrm {node}'] },
+  'ha.disarmed': { subject: 'ha', begins: 'ha' },
+  'ha.armed': { subject: 'ha', ends: ['ha'] },
+  'cluster.unseen': { subject: 'unseen', begins: 'unseen' },
+  'cluster.seen': { subject: 'unseen', ends: ['unseen'] },
+  'task.failed': { subject: 'tasks {guest}', begins: 'task {task}' },
+  'task.done': { subject: 'tasks {guest}', ends: ['task {task}'] },
+  'storage.lost': { subject: 'storage {storage}', begins: 'storage {storage} {node}' },
+  'storage.back': { subject: 'storage {storage}', ends: ['storage {storage} {node}'] },
+  'qdevice.lost': { subject: 'qdevice', begins: 'qdevice' },
+  'qdevice.back': { subject: 'qdevice', ends: ['qdevice', 'margin'] },
+  'replication.failed': { subject: 'replication {guest}', begins: 'replication {replication}' },
+  'replication.done': { subject: 'replication {guest}', ends: ['replication {replication}'] },
+  'backup.failed': { subject: 'backup {node}', begins: 'backup {backup}' },
+  'backup.done': { subject: 'backup {node}', ends: ['backup {backup}'] },
+  'drill.started': { subject: 'cluster' },
+  'drill.ended': { subject: 'cluster' },
+  'ceph.unavailable': { subject: 'ceph', begins: 'ceph.unavailable' },
+  'ceph.available': { subject: 'ceph', ends: ['ceph.unavailable'] },
+  'ceph.degraded': { subject: 'ceph', begins: 'ceph.degraded' },
+  'ceph.recovered': { subject: 'ceph', ends: ['ceph.degraded'] },
+  'ceph.osd-down': { subject: 'ceph', begins: 'ceph.osd-down {item}' },
+  'ceph.osd-up': { subject: 'ceph', ends: ['ceph.osd-down {item}'] },
+  'ceph.mon-down': { subject: 'ceph', begins: 'ceph.mon-down {item}' },
+  'ceph.mon-up': { subject: 'ceph', ends: ['ceph.mon-down {item}'] },
+  'ceph.full': { subject: 'ceph-space', begins: 'ceph.full' },
+  'ceph.full-cleared': { subject: 'ceph-space', ends: ['ceph.full'] },
+  'ceph.full-soon': { subject: 'ceph-space', begins: 'ceph.full-soon' },
+  'ceph.space-ok': { subject: 'ceph-space', ends: ['ceph.full-soon'] },
+  'ceph.unhealthy': { subject: 'ceph-check {item}', begins: 'ceph.unhealthy {item}' },
+  'ceph.check-cleared': { subject: 'ceph-check {item}', ends: ['ceph.unhealthy {item}'] },
+  'ups.on-battery': { subject: 'power', begins: 'power' },
+  'ups.still-on-battery': { subject: 'power', begins: 'power' },
+  'ups.countdown': { subject: 'power', begins: 'power' },
+  'ups.silent': { subject: 'power', begins: 'power' },
+  'ups.back': { subject: 'power', ends: ['power'] },
 }
 
 /** `quorum.margin` with a margin above 0: the cluster can lose a node again. */
-const marginBack: Effect = { severity: 'info', subject: 'margin', ends: ['margin'] }
+const marginBack: Effect = { subject: 'margin', ends: ['margin'] }
 
 /** Kinds of a newer version are shown, but begin and end nothing. */
-const findEffect = ({ kind, values, severity }: ClusterEvent): Effect =>
-  kind === 'quorum.margin' && Number(values?.margin) > 0 ? marginBack : (effects[kind] ?? { severity, subject: kind })
+const findEffect = ({ kind, values }: ClusterEvent): Effect =>
+  kind === 'quorum.margin' && Number(values?.margin) > 0 ? marginBack : (effects[kind] ?? { subject: kind })
 
 const placeholderValues = ({ node, from, guest, storage, cluster, upid, key, values }: ClusterEvent) => ({
   node: node ?? from ?? cluster,

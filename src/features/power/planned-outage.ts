@@ -1,9 +1,11 @@
 /** Tells a cluster that is off on purpose from one that has failed, so that nobody is sent to check the network. */
+
+import type { Sentence } from '../../core/errors.ts'
 import { type Refused, Unavailable } from '../../core/errors.ts'
 import { fill, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { moment } from '../../core/time.ts'
-import type { OwnWords, Sentence } from '../../syntax/refusal.ts'
+import type { OwnWords } from '../../syntax/refusal.ts'
 import type { Power } from './power.ts'
 import type { ShutdownRecord } from './shutdown-record.ts'
 

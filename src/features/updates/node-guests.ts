@@ -6,12 +6,13 @@ import { readCondition } from '../../cluster/guests/read-condition.ts'
 import { type Drain, planDrain, type Stay } from '../../cluster/ha/drain.ts'
 import { findUnreplacedGuests, planReturn } from '../../cluster/ha/drain-return.ts'
 import { type MigrationFacts, readMigrationFacts } from '../../cluster/ha/migration.ts'
+import type { MoveFromNode } from '../../cluster/ha/planned-move.ts'
 import {
   type FailbackPlace,
   findDisabledFailbacks,
   findFailbacksToDisable,
 } from '../../cluster/nodes/maintenance/failback.ts'
-import { describeStay, type MoveFromNode, movedWithinMs } from '../../cluster/nodes/maintenance/move-guests.ts'
+import { describeStay, movedWithinMs } from '../../cluster/nodes/maintenance/move-guests.ts'
 import { Refused } from '../../core/errors.ts'
 import { withCurrentGuests } from '../../core/guests/current-guests.ts'
 import { readFromNodes } from '../../core/guests/find.ts'

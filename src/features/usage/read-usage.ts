@@ -1,6 +1,5 @@
 /** Reads what nodes and guests use now. It takes one request for each of the busiest nodes, and none for a guest. */
-import { hasStatistics } from '../../cluster/nodes/describe-node.ts'
-import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
+import { hasLeftCluster, hasStatistics } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { MiB } from '../../core/values/args.ts'

@@ -1,6 +1,7 @@
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { bestEffort } from '../../core/observed.ts'
-import type { CallOptions, Proxmox, Task } from '../../proxmox/port.ts'
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { Proxmox, Task } from '../../proxmox/port.ts'
 import type { WatchState } from './state.ts'
 
 /** What a backup task did for one guest. */

@@ -1,6 +1,7 @@
 import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors/errors.ts'
-import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
 import { readBackupResults } from './backup-results.ts'
 import { CephPoller, type CephRequests } from './ceph/poller.ts'
 import { isBadNews, isOutside } from './freshness.ts'

@@ -1,5 +1,76 @@
 import { type ClusterEvent, type EventKind, type Severity, severities } from '../../core/cluster-events.ts'
-import { effects } from '../incidents/effects.ts'
+
+/** Unless the configuration says otherwise. `info` begins no incident. */
+const usualSeverities: Readonly<Record<EventKind, Severity>> = {
+  'quorum.lost': 'critical',
+  'quorum.back': 'info',
+  'quorum.margin': 'warning',
+  'node.lost': 'critical',
+  'node.back': 'info',
+  'node.removed': 'info',
+  'node.fencing': 'critical',
+  'node.fenced': 'warning',
+  'guest.recovered': 'warning',
+  'guest.running': 'info',
+  'guest.moved': 'info',
+  'guest.move-failed': 'warning',
+  'guest.error': 'critical',
+  'guest.error-cleared': 'info',
+  'guest.no-target': 'critical',
+  'guest.frozen': 'warning',
+  'guest.stuck': 'warning',
+  'guest.not-started': 'critical',
+  'guest.restarted': 'warning',
+  'guest.unmanaged': 'info',
+  'guest.died': 'warning',
+  'guest.io-error': 'critical',
+  'guest.halted': 'critical',
+  'guest.back': 'info',
+  'guest.off': 'info',
+  'guest.deleted': 'info',
+  'master.changed': 'info',
+  'master.dead': 'critical',
+  'master.back': 'info',
+  'lrm.dead': 'warning',
+  'lrm.back': 'info',
+  'maintenance.on': 'info',
+  'maintenance.off': 'info',
+  'ha.disarmed': 'warning',
+  'ha.armed': 'info',
+  'cluster.unseen': 'critical',
+  'cluster.seen': 'info',
+  'task.failed': 'warning',
+  'task.done': 'info',
+  'storage.lost': 'warning',
+  'storage.back': 'info',
+  'qdevice.lost': 'warning',
+  'qdevice.back': 'info',
+  'replication.failed': 'warning',
+  'replication.done': 'info',
+  'backup.failed': 'warning',
+  'backup.done': 'info',
+  'drill.started': 'info',
+  'drill.ended': 'info',
+  'ceph.unavailable': 'critical',
+  'ceph.available': 'info',
+  'ceph.degraded': 'warning',
+  'ceph.recovered': 'info',
+  'ceph.osd-down': 'warning',
+  'ceph.osd-up': 'info',
+  'ceph.mon-down': 'warning',
+  'ceph.mon-up': 'info',
+  'ceph.full': 'critical',
+  'ceph.full-cleared': 'info',
+  'ceph.full-soon': 'warning',
+  'ceph.space-ok': 'info',
+  'ceph.unhealthy': 'warning',
+  'ceph.check-cleared': 'info',
+  'ups.on-battery': 'critical',
+  'ups.still-on-battery': 'warning',
+  'ups.countdown': 'critical',
+  'ups.silent': 'critical',
+  'ups.back': 'info',
+}
 
 /** The configured severity of some kinds. */
 export type Severities = Readonly<Partial<Record<EventKind, Severity>>>
@@ -8,13 +79,13 @@ export const isWorse = (a: Severity, b: Severity): boolean => severities.indexOf
 
 /** Events that somebody caused on purpose are one step less severe, so a planned shutdown pages nobody at night. */
 export function severityOf(event: Pick<ClusterEvent, 'kind' | 'planned'>, configured: Severities = {}): Severity {
-  const severity = configured[event.kind] ?? effects[event.kind].severity
+  const severity = configured[event.kind] ?? usualSeverities[event.kind]
   return event.planned ? severities[Math.max(0, severities.indexOf(severity) - 1)]! : severity
 }
 
 /** Applies the configured severity, except to good news of a kind that is mostly bad (`quorum.margin`). */
 export function withSeverity(event: ClusterEvent, configured: Severities): ClusterEvent {
-  const isKnown = event.kind in effects
+  const isKnown = event.kind in usualSeverities
   const isGoodNews = isKnown && event.severity === 'info' && severityOf(event) !== 'info'
   return !isKnown || isGoodNews ? event : { ...event, severity: severityOf(event, configured) }
 }

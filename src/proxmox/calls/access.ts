@@ -1,4 +1,5 @@
-import type { CallOptions, Params } from '../port.ts'
+import type { CallOptions } from '../http/call-options.ts'
+import type { Params } from '../http/params.ts'
 import {
   AclReply,
   FactorsReply,

@@ -2,10 +2,11 @@ import type { Proxmox } from 'proxmox-api'
 import type { WebSocket } from 'undici'
 import type { z } from 'zod'
 import { OutcomeUnknown } from '../errors/errors.ts'
-import type { Reply } from '../http/answer.ts'
 import type { RequestOptions } from '../http/engine.ts'
-import type { GuestRef, Params } from '../port.ts'
+import type { Params } from '../http/params.ts'
 import { parseReply } from '../replies/parse.ts'
+import type { Reply } from '../replies/reply.ts'
+import type { GuestRef } from '../replies/resources.ts'
 import { UpidReply } from '../replies/task.ts'
 
 /** The paths of Proxmox VE 9 that proxmox-api does not know: its types are those of version 8. */

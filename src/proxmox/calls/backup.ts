@@ -1,5 +1,7 @@
-import type { CallOptions, GuestRef, Params } from '../port.ts'
+import type { CallOptions } from '../http/call-options.ts'
+import type { Params } from '../http/params.ts'
 import { BackupConfigReply, BackupJobsReply, UtcOffsetReply } from '../replies/backup.ts'
+import type { GuestRef } from '../replies/resources.ts'
 import { type Client, send, startTask } from './api.ts'
 
 export const backupReads = ({ api, read }: Client) => ({

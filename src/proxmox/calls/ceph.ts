@@ -1,8 +1,8 @@
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { PveError } from '../errors/errors.ts'
-import type { Reply } from '../http/answer.ts'
-import type { CallOptions, Params } from '../port.ts'
+import type { CallOptions } from '../http/call-options.ts'
+import type { Params } from '../http/params.ts'
 import {
   CephConfigReply,
   CephFlagsReply,
@@ -20,6 +20,7 @@ import {
 import { CrushMapReply } from '../replies/ceph-crush.ts'
 import { type CephState, type CephStatus, CephStatusReply } from '../replies/ceph-status.ts'
 import { DisksReply } from '../replies/host.ts'
+import type { Reply } from '../replies/reply.ts'
 import { type Api, type Client, send, startTask } from './api.ts'
 
 type SafetyQuestion = { service: 'osd' | 'mon'; id: string | number; action: 'stop' | 'destroy' }

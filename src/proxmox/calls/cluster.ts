@@ -1,5 +1,6 @@
 import { PveError } from '../errors/errors.ts'
-import type { CallOptions, Params } from '../port.ts'
+import type { CallOptions } from '../http/call-options.ts'
+import type { Params } from '../http/params.ts'
 import {
   CephNodesReply,
   CorosyncNodesReply,

@@ -1,5 +1,6 @@
 import { PveError } from '../errors/errors.ts'
-import type { CallOptions, GuestRef, Params } from '../port.ts'
+import type { CallOptions } from '../http/call-options.ts'
+import type { Params } from '../http/params.ts'
 import {
   AgentAddressesReply,
   ContainerAddressesReply,
@@ -12,6 +13,7 @@ import {
   SnapshotsReply,
 } from '../replies/guest.ts'
 import { MigrationCheckReply } from '../replies/host.ts'
+import type { GuestRef } from '../replies/resources.ts'
 import { NextIdReply } from '../replies/resources.ts'
 import { UpidReply } from '../replies/task.ts'
 import { type Api, type Client, guestAt, parseWritten, send, startTask } from './api.ts'

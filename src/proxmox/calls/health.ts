@@ -1,4 +1,4 @@
-import type { CallOptions, GuestRef } from '../port.ts'
+import type { CallOptions } from '../http/call-options.ts'
 import {
   AgentFileSystemsReply,
   AptSourcesReply,
@@ -11,6 +11,7 @@ import {
   ZfsDetailsReply,
   ZfsPoolsReply,
 } from '../replies/health.ts'
+import type { GuestRef } from '../replies/resources.ts'
 import { type Client, guestAt, send, startTask } from './api.ts'
 
 export const healthReads = ({ api, read }: Client) => ({

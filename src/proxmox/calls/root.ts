@@ -1,5 +1,6 @@
 import type { Secret } from '../../core/secret.ts'
-import type { CallOptions, Params } from '../port.ts'
+import type { CallOptions } from '../http/call-options.ts'
+import type { Params } from '../http/params.ts'
 import { type Client, send, startTask } from './api.ts'
 import { openTerminal, type TerminalProgram } from './terminal.ts'
 

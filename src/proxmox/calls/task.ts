@@ -1,4 +1,5 @@
-import type { CallOptions, TaskFilter, Upid } from '../port.ts'
+import type { CallOptions } from '../http/call-options.ts'
+import type { Upid } from '../replies/task.ts'
 import { TaskLogReply, TaskReply, TasksReply } from '../replies/task.ts'
 import { parseUpid } from '../replies/upid.ts'
 import { type Client, send } from './api.ts'
@@ -25,3 +26,13 @@ export const taskWrites = ({ api }: Client) => ({
 
 const taskAt = ({ api }: Pick<Client, 'api'>, upid: Upid, options: CallOptions | undefined) =>
   api(options).nodes.$(parseUpid(upid).node).tasks.$(upid)
+
+export interface TaskFilter {
+  source?: 'archive' | 'active' | 'all'
+  /** Seconds on the node's clock. */
+  since?: number
+  vmid?: number
+  typefilter?: string
+  limit?: number
+  start?: number
+}

@@ -1,4 +1,5 @@
-import type { CallOptions, GuestRef } from '../port.ts'
+import type { CallOptions } from '../http/call-options.ts'
+import type { GuestRef } from '../replies/resources.ts'
 import { NodeUsageReply, UsageReply } from '../replies/usage.ts'
 import { type Client, guestAt } from './api.ts'
 

@@ -1,16 +1,8 @@
 import { replaceMomentMarks } from '../../core/time.ts'
 import { BadReply, type Call, PveError, TruncatedReply } from '../errors/errors.ts'
+import type { Reply } from '../replies/reply.ts'
+import { cutText } from '../replies/reply.ts'
 import type { Answer } from './exchange.ts'
-
-/** A successful answer. `data` must still be parsed with a schema of replies/. */
-export interface Reply extends Call {
-  endpoint: string
-  data: unknown
-  /** Beside `data` in lists that come in pages. */
-  total: unknown
-  /** Beside `data` in the list of interfaces, while changes wait. */
-  changes?: unknown
-}
 
 /**
  * Parses a response. `redact` removes secrets from texts that go into errors.
@@ -63,8 +55,4 @@ function refusal(
   })
 }
 
-/** Far more than in any refusal or log line of Proxmox. Patterns would take seconds to search what a hostile node sends. */
-const mostCharacters = 4_000
 const mostFields = 20
-
-export const cutText = (text: string): string => text.slice(0, mostCharacters)

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { Secret } from '../../core/secret.ts'
 import { BadReply, type Method, PveError, TfaRequired } from '../errors/errors.ts'
 import { Flag, parseReply } from '../replies/parse.ts'
-import type { Reply } from './answer.ts'
+import type { Reply } from '../replies/reply.ts'
 
 /** An API token, or an account and its password for the few calls that Proxmox refuses to tokens. */
 export type Auth =

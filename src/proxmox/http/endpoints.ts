@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { CallOptions } from '../port.ts'
+import type { CallOptions } from './call-options.ts'
 import { type KnownNode, KnownNodes } from './known-nodes.ts'
 
 /** Which endpoint to ask first, and which last. */

@@ -9,8 +9,9 @@ import {
   TfaRequired,
   Unreachable,
 } from '../errors/errors.ts'
-import type { CallOptions } from '../port.ts'
-import { type Reply, readAnswer } from './answer.ts'
+import type { Reply } from '../replies/reply.ts'
+import { readAnswer } from './answer.ts'
+import type { CallOptions } from './call-options.ts'
 import { type Auth, type Credentials, createCredentials, removeSecrets, type Session } from './credentials.ts'
 import { type Deadline, startDeadline } from './deadline.ts'
 import type { Endpoints, Preference } from './endpoints.ts'

@@ -20,3 +20,6 @@ function encodeValue(name: string, value: unknown): string {
   const kind = value === null || typeof value === 'number' ? String(value) : typeof value
   throw new TypeError(`parameter ${name}: cannot send ${kind}`)
 }
+
+/** Parameters as Proxmox names them. `undefined` is omitted, booleans are sent as 0 and 1. */
+export type Params = Record<string, string | number | boolean | undefined>

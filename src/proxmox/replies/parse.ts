@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { BadReply } from '../errors/errors.ts'
-import type { Reply } from '../http/answer.ts'
+import type { Reply } from './reply.ts'
 import { inStableOrder } from './stable-order.ts'
 
 /**

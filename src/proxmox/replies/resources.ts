@@ -226,3 +226,9 @@ export const StorageStatisticsReply: z.ZodType<Pick<StorageOnNode, 'storage' | '
   )
 
 export const NextIdReply: z.ZodType<number> = Num
+
+export interface GuestRef {
+  node: string
+  kind: 'qemu' | 'lxc'
+  vmid: number
+}

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { cutText } from '../http/answer.ts'
 import { Num, present, Text } from './parse.ts'
+import { cutText } from './reply.ts'
 import { isUpid, parseUpid } from './upid.ts'
 
 export type Upid = string

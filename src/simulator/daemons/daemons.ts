@@ -7,7 +7,7 @@ import { createLocks } from '../ha/locks.ts'
 import { createLrm, type Leave, type Lrm } from '../ha/lrm.ts'
 import { createWatchdog } from '../ha/watchdog.ts'
 import { writeLog } from '../logs/journal.ts'
-import type { SimCluster, SimEvent, SimNode } from '../model/model.ts'
+import type { HaStack, SimCluster, SimEvent, SimNode } from '../model/model.ts'
 import { isRunning } from '../model/model.ts'
 import { type ClusterLocks, createNodeEnvironment } from './node-environment.ts'
 
@@ -18,13 +18,6 @@ const DAEMON_BY_UNIT = new Map<string, 'crm' | 'lrm'>([
   ['pve-ha-crm', 'crm'],
   ['pve-ha-lrm', 'lrm'],
 ])
-
-export interface HaStack {
-  /** Resolves when the LRM has stopped or frozen the services of a node that shuts down, and both daemons have ended. */
-  leave(node: SimNode, how: 'shutdown' | 'reboot'): Promise<void>
-  /** What systemctl does with `pve-ha-crm` or `pve-ha-lrm`; nothing happens for other units. */
-  control(node: SimNode, unit: string, verb: 'start' | 'stop' | 'restart'): Promise<void>
-}
 
 interface Daemon {
   start(): void

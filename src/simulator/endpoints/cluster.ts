@@ -2,9 +2,10 @@
 
 import { badParams, fail } from '../base/fault.ts'
 import { parseProperties, splitList } from '../base/properties.ts'
+import type { Json } from '../base/reply.ts'
 import { clusterNodes, isQuorate, seesOnline } from '../model/model.ts'
 import { authId } from '../requests/permissions.ts'
-import { bit, type Context, type Json, type Routes, withCfsLock } from '../requests/router.ts'
+import { bit, type Context, type Routes, withCfsLock } from '../requests/router.ts'
 import { countVotes } from '../system/paste.ts'
 import { selectBroadcastTasks, taskOwner } from '../system/tasks.ts'
 import { routes as replication } from './backups/replication.ts'

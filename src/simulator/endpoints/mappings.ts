@@ -1,6 +1,8 @@
 /** The lists of resource mappings. Not recorded. */
+
+import type { Json } from '../base/reply.ts'
 import type { Mapping } from '../model/mappings.ts'
-import type { Context, Json, Routes } from '../requests/router.ts'
+import type { Context, Routes } from '../requests/router.ts'
 
 export const routes: Routes = {
   'GET /cluster/mapping/dir': (ctx) => list(ctx, 'dir'),

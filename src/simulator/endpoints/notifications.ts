@@ -1,8 +1,10 @@
 /** `/cluster/notifications`: webhook targets and matchers. Targets by mail or Gotify are not simulated. */
 import { fail } from '../base/fault.ts'
 import { parseProperties, splitList } from '../base/properties.ts'
-import { type Context, type Json, type Routes, requireEntry, withCfsLock } from '../requests/router.ts'
-import { builtinTarget, type Matcher, send, type WebhookTarget } from '../system/notifications.ts'
+import type { Json } from '../base/reply.ts'
+import type { Matcher, WebhookTarget } from '../model/notifications.ts'
+import { type Context, type Routes, requireEntry, withCfsLock } from '../requests/router.ts'
+import { builtinTarget, send } from '../system/notifications.ts'
 
 export const routes: Routes = {
   'GET /cluster/notifications/endpoints/webhook': (ctx) => [...getHooks(ctx).values()].map(showHook),

@@ -1,8 +1,10 @@
 /** GET `/cluster/resources` and `/nodes`: all nodes, guests, storages, pools and SDN zones with their last figures. */
-import { findStall } from '../faults/stalled-statistics.ts'
+
+import type { Json } from '../base/reply.ts'
 import { formatSid, type GuestConfig } from '../model/guests.ts'
 import { clusterNodes, isPve9, nodeByName, type SimNode, seesOnline } from '../model/model.ts'
 import {
+  findStall,
   guestFigures,
   hasFigures,
   hasStatistics,
@@ -11,7 +13,7 @@ import {
   reportedName,
 } from '../model/stats.ts'
 import { findBacking, isStorageOnNode, type StorageEntry, usedOn } from '../model/storages.ts'
-import { bit, type Context, type Json, type Routes } from '../requests/router.ts'
+import { bit, type Context, type Routes } from '../requests/router.ts'
 import { isShared } from './storage/storage-types.ts'
 
 export const routes: Routes = {

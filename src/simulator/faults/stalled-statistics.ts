@@ -3,12 +3,6 @@ import { guestsOn } from '../model/guests.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
 import { guestFigures, nodeFigures } from '../model/stats.ts'
 
-export interface StatisticsStall {
-  until: number
-  node: ReturnType<typeof nodeFigures>
-  guests: Map<number, ReturnType<typeof guestFigures>>
-}
-
 /** Proxmox drops figures that are five minutes old. That is not simulated here, so keep `seconds` below it. */
 export function stallStatistics(sim: SimCluster, node: SimNode, seconds: number): void {
   node.stall = {
@@ -17,6 +11,3 @@ export function stallStatistics(sim: SimCluster, node: SimNode, seconds: number)
     guests: new Map(guestsOn(node.config, node).map((guest) => [guest.vmid, guestFigures(sim, node, guest)])),
   }
 }
-
-export const findStall = ({ stall }: SimNode, now: number): StatisticsStall | undefined =>
-  stall !== undefined && now < stall.until ? stall : undefined

@@ -1,7 +1,7 @@
 /** What a node logs about its tasks, and when the process of a guest starts or ends. */
 import type { GuestProcess } from '../model/guests.ts'
 import { isPve9, type NodeContext, type SimCluster } from '../model/model.ts'
-import type { TaskRecord } from '../system/tasks.ts'
+import type { TaskRecord } from '../model/task-record.ts'
 import { type LogMessage, writeLog } from './journal.ts'
 import { kernel } from './kernel-messages.ts'
 import { unitEnded, unitJob } from './system-messages.ts'

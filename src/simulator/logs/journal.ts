@@ -1,6 +1,7 @@
 /** The systemd journal of a node. It is plain data, so it outlives a reboot and is saved with the cluster. */
 
 import { sha1Hex } from '../base/random.ts'
+import type { Journal } from '../model/journal.ts'
 import type { NodeContext, SimNode } from '../model/model.ts'
 import { recurringMessages } from './recurring.ts'
 
@@ -15,28 +16,6 @@ export interface LogMessage {
   unit?: string
   /** Simulated seconds. @default now */
   time?: number
-}
-
-export interface JournalEntry {
-  /** Counts up in the order of writing. */
-  serial: number
-  bootId: string
-  /** Seconds on the node's own clock. */
-  time: number
-  program: string
-  pid: number | undefined
-  unit: string | undefined
-  text: string
-}
-
-export interface Journal {
-  /** Oldest first. */
-  entries: JournalEntry[]
-  keptEntries: number
-  lastSerial: number
-  bootId: string
-  /** Recurring messages have been written up to this time. */
-  recurredUntil: number
 }
 
 const KEPT_ENTRIES = 3000

@@ -1,5 +1,5 @@
 /** Times as a node writes and reads them: in its own time zone. */
-import { logTime } from '../system/tasks.ts'
+import type { SimNode } from '../model/model.ts'
 
 /** Seconds that the time zone is ahead of UTC at that moment. */
 export function utcOffset(timezone: string, seconds: number): number {
@@ -25,4 +25,16 @@ export function createStamper(timezone: string): (seconds: number) => string {
     const [, day, month, , time] = new Date((seconds + offset) * 1000).toUTCString().split(' ')
     return `${month} ${day} ${time}`
   }
+}
+
+/** Making a format takes far longer than using it, and a migration writes dozens of lines. */
+const logFormats = new Map<string, Intl.DateTimeFormat>()
+
+/** `2026-11-22 21:12:10` in the time zone of the node. */
+export function logTime({ timezone }: Pick<SimNode, 'timezone'>, seconds: number): string {
+  const format =
+    logFormats.get(timezone) ??
+    new Intl.DateTimeFormat('sv-SE', { timeZone: timezone, dateStyle: 'short', timeStyle: 'medium' })
+  logFormats.set(timezone, format)
+  return format.format(seconds * 1000)
 }

@@ -7,22 +7,21 @@
 
 import type { Clock } from '../base/clock.ts'
 import type { Random } from '../base/random.ts'
-import type { HaStack } from '../daemons/daemons.ts'
-import type { StatisticsStall } from '../faults/stalled-statistics.ts'
-import type { Journal } from '../logs/journal.ts'
-import type { Intercept } from '../requests/router.ts'
 import type { SchemaVersion } from '../schema/load.ts'
-import type { Matcher, Notifications } from '../system/notifications.ts'
-import type { TaskRecord } from '../system/tasks.ts'
 import type { AccessConfig, Directory } from './access.ts'
 import type { Ceph, CephPackages } from './ceph.ts'
 import type { GuestChange, GuestConfig, GuestProcess, LastSeen } from './guests.ts'
 import { emptyHa, type HaConfig } from './ha.ts'
 import type { Hardware, NetworkInterface } from './hardware.ts'
+import type { Intercept } from './intercept.ts'
+import type { Journal } from './journal.ts'
 import type { Mapping } from './mappings.ts'
+import type { Matcher, Notifications } from './notifications.ts'
 import type { PackageUpdate, UpdatedPackage } from './packages.ts'
 import type { ReplicationJob } from './replication.ts'
+import type { StatisticsStall } from './stats.ts'
 import type { Backing, DiskPool, StorageEntry } from './storages.ts'
+import type { TaskRecord } from './task-record.ts'
 import type { SimUps } from './ups.ts'
 
 /** The address on each link that the cluster has. */
@@ -347,4 +346,11 @@ export function logToCluster(config: ClusterConfig, entry: Omit<ClusterLogEntry,
   const lastUid = config.log.findLast((line) => line.node === entry.node)?.uid ?? 0
   config.log.push({ uid: lastUid + 1, ...entry })
   if (config.log.length > KEPT_LOG_LINES) config.log.shift()
+}
+
+export interface HaStack {
+  /** Resolves when the LRM has stopped or frozen the services of a node that shuts down, and both daemons have ended. */
+  leave(node: SimNode, how: 'shutdown' | 'reboot'): Promise<void>
+  /** What systemctl does with `pve-ha-crm` or `pve-ha-lrm`; nothing happens for other units. */
+  control(node: SimNode, unit: string, verb: 'start' | 'stop' | 'restart'): Promise<void>
 }

@@ -250,3 +250,12 @@ export function getMemoryBytes(keys: GuestConfig['keys']): number {
   const text = String(keys.memory ?? 512)
   return Number(/(?:^|current=)(\d+)/.exec(text)?.[1] ?? 512) * MIB
 }
+
+export interface StatisticsStall {
+  until: number
+  node: ReturnType<typeof nodeFigures>
+  guests: Map<number, ReturnType<typeof guestFigures>>
+}
+
+export const findStall = ({ stall }: SimNode, now: number): StatisticsStall | undefined =>
+  stall !== undefined && now < stall.until ? stall : undefined

@@ -3,6 +3,8 @@
  * the endpoint's handler. Order and texts: test/recordings/err.jsonl.gz, limited.jsonl.gz, failover.jsonl.gz.
  */
 import { badParams, forbidden, PveFault } from '../base/fault.ts'
+import type { Reply } from '../base/reply.ts'
+import type { Method } from '../model/intercept.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
 import { clusterNodes, lacksProxy, nodeByName, reaches, viewOf } from '../model/model.ts'
 import type { EndpointFacts, PveSchema } from '../schema/facts.ts'
@@ -10,7 +12,7 @@ import { findEndpoint, mergeParams, verifyParams } from '../schema/verify.ts'
 import { inHashOrder } from './hash-order.ts'
 import { authenticate, type Credentials, tokenFrom } from './login.ts'
 import { type Auth, authoriseEndpoint } from './permissions.ts'
-import { type Method, makeContext, type Reply, type Routes } from './router.ts'
+import { makeContext, type Routes } from './router.ts'
 import { type Sent, toReply } from './wire.ts'
 
 export interface Api {

@@ -3,7 +3,7 @@
  * handlers answer in the order of the model; this file shuffles their answers.
  */
 import type { Random } from '../base/random.ts'
-import { type Json, Reply } from './router.ts'
+import { type Json, Reply } from '../base/reply.ts'
 
 type Row = Record<string, Json | undefined>
 type Shuffle = (data: Json, random: Random) => Json

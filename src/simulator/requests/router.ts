@@ -1,7 +1,8 @@
 /** What the handler of an endpoint gets and returns, and how it reads its parameters. */
-import type { Duplex } from 'node:stream'
 import { PveFault } from '../base/fault.ts'
 import { splitList } from '../base/properties.ts'
+import type { Json } from '../base/reply.ts'
+import { Reply } from '../base/reply.ts'
 import type { ClusterConfig, NodeContext, SimNode } from '../model/model.ts'
 import { isQuorate, viewOf } from '../model/model.ts'
 import type { TaskRun, Worker } from '../system/tasks.ts'
@@ -9,13 +10,8 @@ import { startTask } from '../system/tasks.ts'
 import { type Auth, authorise, hasPrivileges } from './permissions.ts'
 import type { Upload } from './upload.ts'
 
-export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
-
 /** Verified parameters, those of the path included. Booleans are 0 and 1, arrays only where the schema says array. */
 export type Params = Record<string, string | number | string[]>
-
-/** What is sent as JSON. Proxmox's booleans are 0 and 1, those of the guest agent are not. Keys with undefined are left out. */
-export type Json = null | string | number | boolean | Json[] | { [key: string]: Json | undefined }
 
 /** Typed reading of the parameters. */
 interface ParamReader {
@@ -59,21 +55,6 @@ export type Handler = (ctx: Context) => Answer | Promise<Answer>
 // biome-ignore lint/suspicious/noConfusingVoidType: handlers that only change something return nothing, which is `data: null`
 export type Answer = Json | Reply | undefined | void
 
-/** An answer with more than `data`, or one that is not JSON. */
-export class Reply {
-  readonly data: Json
-  /** Further keys of the answer: `total` of paged lists, `changes` of the network list. */
-  readonly extra: Record<string, Json>
-  /** A text file instead of JSON (task log with download=1). */
-  readonly text: string | undefined
-
-  constructor(data: Json, extra: Record<string, Json> = {}, text?: string) {
-    this.data = data
-    this.extra = extra
-    this.text = text
-  }
-}
-
 /** JSON that is sent compressed, whatever the client accepts. */
 export class GzipReply extends Reply {
   constructor(json: string) {
@@ -83,19 +64,6 @@ export class GzipReply extends Reply {
 
 /** Handlers by method and path, written as in the schema: `GET /nodes/{node}/tasks/{upid}/log`. */
 export type Routes = Record<string, Handler>
-
-/** A call before it is carried out. */
-export interface InterceptedCall {
-  method: Method
-  /** Without `/api2/json`. */
-  path: string
-  params: Readonly<Record<string, unknown>>
-  /** The connection of the client, for answers that are cut or never come. */
-  socket: Duplex
-}
-
-/** Stands between the HTTP server and the API. `carryOut` does what the client has asked for, and returns the answer. */
-export type Intercept = (call: InterceptedCall, carryOut: () => Promise<Reply>) => Promise<Reply>
 
 export function makeContext(o: NodeContext & Pick<Context, 'entry' | 'params' | 'auth'>): Context {
   const { sim, node, params, auth } = o

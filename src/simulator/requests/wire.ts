@@ -6,8 +6,10 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { gzipSync } from 'node:zlib'
 import { PveFault } from '../base/fault.ts'
+import { type Json, Reply } from '../base/reply.ts'
+import type { Method } from '../model/intercept.ts'
 import type { Encoding } from '../schema/verify.ts'
-import { GzipReply, type Json, type Method, Reply } from './router.ts'
+import { GzipReply } from './router.ts'
 import { readUpload, type Upload } from './upload.ts'
 
 export type Format = 'json' | 'extjs'

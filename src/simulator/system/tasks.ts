@@ -6,32 +6,7 @@ import { logWorkerStart } from '../logs/guest-messages.ts'
 import { daemonPid, writeLog } from '../logs/journal.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
 import { emit, logToCluster, takePid } from '../model/model.ts'
-
-export interface UpidParts {
-  node: string
-  pid: number
-  /** Hundredths of a second since the node booted, as the kernel counts. */
-  pstart: number
-  starttime: number
-  type: string
-  /** Mostly a VMID; may be empty. */
-  id: string
-  /** Without a token's name. */
-  user: string
-  tokenid?: string | undefined
-}
-
-export interface TaskRecord extends UpidParts {
-  upid: string
-  lines: string[]
-  warnings: number
-  endtime?: number
-  exitstatus?: string
-  /** 0-100, for the lab's page only; Proxmox has no such thing. */
-  percent?: number
-  tag: string
-  stop: AbortController
-}
+import type { TaskRecord, UpidParts } from '../model/task-record.ts'
 
 interface TaskSpec extends Pick<UpidParts, 'type' | 'user' | 'tokenid'> {
   id?: string
@@ -229,18 +204,6 @@ function forgetOldTasks(node: SimNode) {
   if (node.tasks.length <= KEPT_TASKS) return
   const oldest = node.tasks.findIndex((record) => !isTaskRunning(record))
   if (oldest !== -1) node.tasks.splice(oldest, 1)
-}
-
-/** Making a format takes far longer than using it, and a migration writes dozens of lines. */
-const logFormats = new Map<string, Intl.DateTimeFormat>()
-
-/** `2026-11-22 21:12:10` in the time zone of the node. */
-export function logTime({ timezone }: Pick<SimNode, 'timezone'>, seconds: number): string {
-  const format =
-    logFormats.get(timezone) ??
-    new Intl.DateTimeFormat('sv-SE', { timeZone: timezone, dateStyle: 'short', timeStyle: 'medium' })
-  logFormats.set(timezone, format)
-  return format.format(seconds * 1000)
 }
 
 /** `00:01:05` */

@@ -2,9 +2,10 @@
 import { on, once } from 'node:events'
 import type { WebSocket } from 'ws'
 import { fail, PveFault } from '../base/fault.ts'
+import type { Json } from '../base/reply.ts'
 import { clusterNodes, reaches, type SimNode } from '../model/model.ts'
 import { authId } from '../requests/permissions.ts'
-import type { Context, Json, Routes } from '../requests/router.ts'
+import type { Context, Routes } from '../requests/router.ts'
 import { isTaskRunning, type TaskHandle } from '../system/tasks.ts'
 import { type Console, runCephInstall, runShell, runUpgrade } from './programs.ts'
 

@@ -1,7 +1,7 @@
 /** What the card of a job says is left on the cluster, when a task or a read after it fails. */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { fail } from '../../../src/simulator/base/fault.ts'
-import type { InterceptedCall } from '../../../src/simulator/requests/router.ts'
+import type { InterceptedCall } from '../../../src/simulator/model/intercept.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, fieldOf, guestsOf } from './installation.ts'

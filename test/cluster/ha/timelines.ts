@@ -3,11 +3,11 @@ import { gunzipSync } from 'node:zlib'
 import type { z } from 'zod'
 import { toAffinities } from '../../../src/cluster/ha/affinity.ts'
 import type { WhyFacts } from '../../../src/cluster/ha/why/why-facts.ts'
-import type { Reply } from '../../../src/proxmox/http/answer.ts'
 import type { HaEntry, HaResource, HaRule, ManagerStatus } from '../../../src/proxmox/port.ts'
 import { HaStatusReply, ManagerStatusReply } from '../../../src/proxmox/replies/ha.ts'
 import { HaResourcesReply, HaRulesReply } from '../../../src/proxmox/replies/ha-config.ts'
 import { parseReply } from '../../../src/proxmox/replies/parse.ts'
+import type { Reply } from '../../../src/proxmox/replies/reply.ts'
 
 /** What Proxmox's own HA manager answered in its scripted scenarios (test/recordings/ha-timelines). */
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { writeDueMoment } from '../../../src/core/values/due-moment.ts'
-import { withHintButtons } from '../../../src/dialog/cards/hint-buttons.ts'
+import { withHintButtons } from '../../../src/dialog/buttons/hint-buttons.ts'
 import type { TypedLine } from '../../../src/orders/events.ts'
 import { readLine, readOrder } from '../../../src/orders/read-order.ts'
 import { prepareExamples } from '../../commands/fixtures/example-cluster.ts'

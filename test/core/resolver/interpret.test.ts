@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { languageOfLine } from '../../../src/dialog/resolver/guess-line.ts'
 import { interpret } from '../../../src/dialog/resolver/interpret.ts'
-import { languageOfLine, readLine } from '../../../src/orders/read-order.ts'
+import { readLine } from '../../../src/orders/read-order.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from './inventory.ts'
 

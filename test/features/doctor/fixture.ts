@@ -7,12 +7,12 @@ import { openToolDoctor } from '../../../src/app/cli/doctor.ts'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
 import type { Language } from '../../../src/core/language.ts'
-import { everyPrivilege, needsOf } from '../../../src/core/needs.ts'
 import { type PrivateRedis, startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import type { Check } from '../../../src/features/doctor/port.ts'
 import type { ClusterConfig } from '../../../src/simulator/model/model.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
+import { everyPrivilege, needsOf } from '../../../src/syntax/command-needs.ts'
 import { Shell } from '../../fixtures/pveum.ts'
 
 export const catalogue = await loadCatalogue()

@@ -1,9 +1,9 @@
 import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
+import { Reply } from '../../../src/simulator/base/reply.ts'
 import { fillFileSystem } from '../../../src/simulator/model/file-systems.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import type { DiskPool } from '../../../src/simulator/model/storages.ts'
-import { Reply } from '../../../src/simulator/requests/router.ts'
 import {
   addBackup,
   addBareVm,

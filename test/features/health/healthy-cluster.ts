@@ -1,7 +1,7 @@
 import type { Message } from '../../../src/core/message.ts'
+import { Reply } from '../../../src/simulator/base/reply.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
-import { Reply } from '../../../src/simulator/requests/router.ts'
 
 export const day = 86_400
 

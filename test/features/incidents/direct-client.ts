@@ -15,9 +15,9 @@ import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { parseReply } from '../../../src/proxmox/replies/parse.ts'
 import { allRoutes } from '../../../src/simulator/api.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
+import type { Method } from '../../../src/simulator/model/intercept.ts'
 import { nodeByName, reaches, type SimCluster, type SimNode } from '../../../src/simulator/model/model.ts'
 import { dispatch } from '../../../src/simulator/requests/dispatch.ts'
-import type { Method } from '../../../src/simulator/requests/router.ts'
 import { loadSchema } from '../../../src/simulator/schema/load.ts'
 
 const schema = loadSchema('9.2')

@@ -3,10 +3,11 @@
 import { GIB } from '../../../src/simulator/base/sizes.ts'
 import { stallStatistics } from '../../../src/simulator/faults/stalled-statistics.ts'
 import type { GuestConfig } from '../../../src/simulator/model/guests.ts'
+import type { Method } from '../../../src/simulator/model/intercept.ts'
 import { nodeByName, type SimCluster } from '../../../src/simulator/model/model.ts'
+import type { TaskRecord } from '../../../src/simulator/model/task-record.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
-import type { Method } from '../../../src/simulator/requests/router.ts'
-import { hasFailed, isTaskRunning, type TaskRecord } from '../../../src/simulator/system/tasks.ts'
+import { hasFailed, isTaskRunning } from '../../../src/simulator/system/tasks.ts'
 import { OutageLab } from './outage-lab.ts'
 
 export const vmids = {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { type RecapContext, readSources } from '../../../src/features/recap/read-sources.ts'
-import type { Resources, TaskFilter } from '../../../src/proxmox/port.ts'
+import type { TaskFilter } from '../../../src/proxmox/calls/task.ts'
+import type { Resources } from '../../../src/proxmox/port.ts'
 import { Night, timeMs } from './sources.ts'
 
 test('the nodes of a large cluster share a fixed number of tasks, and the time before them is unknown', async () => {

@@ -2,7 +2,8 @@
 import { Refused } from '../../../core/errors.ts'
 import { fill, type Language } from '../../../core/language.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
-import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd, LocatedOsd } from '../../../proxmox/replies/ceph.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
 import {

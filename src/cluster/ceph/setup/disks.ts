@@ -2,7 +2,8 @@
 import { z } from 'zod'
 import { Refused } from '../../../core/errors.ts'
 import { formatSize } from '../../../core/values/args.ts'
-import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
 import { classifySmartHealth } from '../../hosts/smart.ts'
 
 /** A disk as a person has confirmed it. */

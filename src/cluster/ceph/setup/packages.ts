@@ -1,7 +1,8 @@
 /** Installs the same release of Ceph on every node. */
 
 import { requestEach } from '../../../core/parallel.ts'
-import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
 import { installAsRoot, installByPaste } from '../../hosts/packages/install-packages.ts'
 import type { StepContext } from './wait.ts'
 

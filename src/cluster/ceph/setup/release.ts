@@ -2,7 +2,8 @@
 import { Refused } from '../../../core/errors.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
-import type { CallOptions, Proxmox, Version } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { Proxmox, Version } from '../../../proxmox/port.ts'
 import type { Survey } from './survey.ts'
 
 const releaseNames: Readonly<Record<number, string>> = {

@@ -3,7 +3,8 @@ import { Refused } from '../../../core/errors.ts'
 import { findAnyNode } from '../../../core/guests/find.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import type { CallOptions, NetworkAddress, Proxmox, StorageConfig } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { NetworkAddress, Proxmox, StorageConfig } from '../../../proxmox/port.ts'
 import {
   type CephDaemon,
   type CephMonitor,

@@ -1,6 +1,7 @@
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
-import type { CallOptions, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
 import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
 import { type Forecast, readForecast } from '../../storage/forecast.ts'

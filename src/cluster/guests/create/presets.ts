@@ -45,14 +45,6 @@ export const isWindows11 = (preset: Preset | undefined): boolean => preset?.ends
 /** The Windows installer finds VirtIO disks and network cards only with extra drivers. */
 export const wantsDrivers = (preset: Preset | undefined): boolean => preset === 'windows-10' || isWindows11(preset)
 
-const driversIsoPattern = /[:/]virtio-win[^/]*\.iso$/i
-export const isDriversIso = (volid: string): boolean => driversIsoPattern.test(volid)
-
-/** `virtio-win.iso`, which is the stable version, else the one with the highest version in its name. */
-export const driversAmong = (volids: readonly string[]): string | undefined =>
-  volids.find((volid) => volid.endsWith('/virtio-win.iso')) ??
-  volids.filter(isDriversIso).toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
-
 /** The latest stable drivers. */
 export const driversUrl =
   'https://fedorapeople.org/groups/virt/virtio-win/direct-downloads/stable-virtio/virtio-win.iso'

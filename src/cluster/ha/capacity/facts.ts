@@ -1,12 +1,11 @@
 /** Reads what `capacity` calculates with. The number of requests does not depend on the number of guests. */
 
-import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
+import { hasLeftCluster, hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import { seenNow } from '../../../core/guests/find.ts'
 import type { Guest, Node, Proxmox, StorageConfig, StorageOnNode } from '../../../proxmox/port.ts'
 import { type ClosedNodes, findClosedNodes } from '../../guests/create/closed-nodes.ts'
 import type { ZfsCaches } from '../../guests/free-memory.ts'
 import { readSite } from '../../guests/prediction.ts'
-import { hasStatistics } from '../../nodes/describe-node.ts'
 import { type ClusterModel, modelCluster } from '../cluster-model.ts'
 
 export interface CapacityFacts {

@@ -1,12 +1,12 @@
 /** Finds nodes and storages for VMs that do not exist yet, in the order in which `vm create` would choose them. */
 
+import { hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import type { Node, StorageOnNode } from '../../../proxmox/port.ts'
 import { isCephType } from '../../ceph/read.ts'
 import { byFreeMemory } from '../../guests/create/choose-node.ts'
 import { freeBytesOn, storagesFor, suggestStorage } from '../../guests/create/choose-storage.ts'
 import { openFirst } from '../../guests/create/closed-nodes.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
-import { hasStatistics } from '../../nodes/describe-node.ts'
 import { storageLabel } from '../../storage/volumes.ts'
 import { type CapacityFacts, hasKnownSize, listUnmeasuredNodes } from './facts.ts'
 import { releaseZfsCaches } from './usage.ts'

@@ -1,10 +1,10 @@
 /** Decides whether the running guests would fit on the other nodes if the largest one failed. */
 
+import { hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import { GiB } from '../../../core/values/args.ts'
 import type { Node } from '../../../proxmox/port.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { sidOf } from '../../guests/ha-state.ts'
-import { hasStatistics } from '../../nodes/describe-node.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'
 import { type Prediction, type PredictionCode, predictNodeLoss } from '../prediction/impact.ts'
 import { predictQuorum } from '../prediction/quorum-outcome.ts'

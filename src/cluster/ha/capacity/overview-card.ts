@@ -2,7 +2,7 @@
 
 import { cellToField, nearlyFullPercent, percentOf, usageCell } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
-import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
+import { hasLeftCluster, hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import { fill } from '../../../core/language.ts'
 import type { Field, Table } from '../../../core/message.ts'
 import type { Words } from '../../../core/ports.ts'
@@ -11,7 +11,6 @@ import { formatSize } from '../../../core/values/args.ts'
 import type { Node } from '../../../proxmox/port.ts'
 import { byFreeMemory } from '../../guests/create/choose-node.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
-import { hasStatistics } from '../../nodes/describe-node.ts'
 import type { CapacityFacts } from './facts.ts'
 import { judgeNodeLoss, type NodeLoss } from './node-loss.ts'
 import {

@@ -1,11 +1,10 @@
 /** The sentences and remarks that both cards of `capacity` have. */
 
-import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
+import { hasStatistics, listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { fill } from '../../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
 import { formatSize, GiB } from '../../../core/values/args.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
-import { hasStatistics } from '../../nodes/describe-node.ts'
 import { type CapacityFacts, listUnmeasuredNodes } from './facts.ts'
 import type { NodeLoss } from './node-loss.ts'
 import type { CapacityTexts } from './texts.ts'

@@ -1,7 +1,8 @@
 import { fill, type Language, type Values } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
-import { conclude, known, type Reason } from '../../../core/observed.ts'
+import { conclude, known } from '../../../core/observed.ts'
 import type { Words } from '../../../core/ports.ts'
+import { describeUnread } from '../../guests/prediction.ts'
 import type { Quorum } from '../../hosts/quorum.ts'
 import {
   type Forecast,
@@ -76,11 +77,6 @@ function concludeAction(actions: readonly string[], { unread }: OutlookFacts, { 
   return conclusion.verdict === 'clear'
     ? texts.nothingToDo
     : `${texts.unchecked} ${describeUnread(conclusion.reason, words)}`
-}
-
-/** Words why something is unknown, as a sentence of its own. */
-export function describeUnread({ kind, detail }: Reason, { ha: { outlook } }: Words): string {
-  return fill(outlook.reason, { reason: fill(outlook.reasons[kind], { detail }) })
 }
 
 function describeDownGuests({ node, guests }: OutlookFacts, reader: Reader): string {

@@ -2,7 +2,8 @@
 import { Refused } from '../../../core/errors.ts'
 import { fill, type Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
 
 export interface AptSources {
   /** The files that Proxmox cannot parse. */

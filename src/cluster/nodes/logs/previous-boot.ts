@@ -1,5 +1,7 @@
 /** Finds the log of a boot that has ended. Proxmox's API cannot select a boot, so it is found by the time of the next one. */
-import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
 import type { LogLine } from './parse-log.ts'
 import { type LogSource, type NodeLog, readNodeLog } from './read-log.ts'
 import { signs } from './signs.ts'

@@ -3,7 +3,8 @@
  * but not both, so that its answer has no limit.
  */
 import { BadReply, PveError, Unreachable } from '../../../proxmox/errors/errors.ts'
-import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
 import { LocalTime } from './local-time.ts'
 import { type LogLine, parseLog } from './parse-log.ts'
 

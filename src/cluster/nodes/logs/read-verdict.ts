@@ -1,6 +1,7 @@
 /** Reads what a verdict needs from a node that is back and from two survivors, in a fixed number of requests. */
 import type { AuditTrail } from '../../../core/audit.ts'
-import type { CallOptions, ClusterMember, Proxmox } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { ClusterMember, Proxmox } from '../../../proxmox/port.ts'
 import { findRequester } from './find-requester.ts'
 import { judgeAbsence, judgeEndedBoot } from './judge.ts'
 import type { LogLine } from './parse-log.ts'

@@ -1,5 +1,7 @@
 /** What other nodes logged when a node left. That dates its loss, and says little of the cause: a power cut looks the same. */
-import type { CallOptions, ClusterMember } from '../../../proxmox/port.ts'
+
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { ClusterMember } from '../../../proxmox/port.ts'
 import { cutText, type LogLine } from './parse-log.ts'
 import { type LogQuery, type LogSource, type NodeLog, readNodeLog } from './read-log.ts'
 import { type Sign, signs } from './signs.ts'

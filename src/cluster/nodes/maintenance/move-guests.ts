@@ -1,4 +1,3 @@
-import { z } from 'zod'
 import { Refused } from '../../../core/errors.ts'
 import { fill } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
@@ -9,21 +8,10 @@ import { warnUnlessWorking } from '../../guests/read-condition.ts'
 import type { Stay } from '../../ha/drain.ts'
 import { migrateGuest, migrationLine } from '../../ha/migration.ts'
 import { readHaPlace } from '../../ha/place.ts'
+import type { MoveFromNode, PlannedMove } from '../../ha/planned-move.ts'
 
 const startedWithinMs = 60_000
 export const movedWithinMs = 6 * 3600_000
-
-/** The migration of one guest by `node drain` or `node undrain`. */
-export const moveSchema = z.object({
-  sid: z.string(),
-  name: z.string(),
-  target: z.string(),
-  ha: z.boolean(),
-  running: z.boolean(),
-  localDisks: z.boolean(),
-})
-type PlannedMove = z.output<typeof moveSchema>
-export type MoveFromNode = PlannedMove & { source: string }
 
 type MoveContext = Omit<RunContext<unknown, { steps: Record<'look' | 'move' | 'moved', string>; done: string }>, 'say'>
 

@@ -6,10 +6,10 @@
  *     ❌ Power failure: main runs on battery, about 9 min left
  *     Quorum shuts the cluster down in 42 s (3 Mar, 03:12:40), unless you abort it.   [Abort]
  */
-import { withField } from '../../../core/cards/marks.ts'
+
 import type { Lead } from '../../../core/command.ts'
 import { fill } from '../../../core/language.ts'
-import { type Action, commandButton, type Message } from '../../../core/message.ts'
+import { type Action, commandButton, type Message, withField } from '../../../core/message.ts'
 import { formatDuration, moment } from '../../../core/time.ts'
 import { describeBattery, describeUpsFault, describeUpsSource, describeUpsWarning } from '../nut/texts.ts'
 import { leadTexts } from './texts.ts'

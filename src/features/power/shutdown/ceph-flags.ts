@@ -1,6 +1,7 @@
 import { buildFlagChange } from '../../../cluster/ceph/flags.ts'
 import { readCeph } from '../../../cluster/ceph/read.ts'
-import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
 import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
 
 /**

@@ -2,7 +2,8 @@ import { type CephReader, type CephReading, chooseCephNode, isCephType, readCeph
 import { judgeRedundancy } from '../../../cluster/ceph/redundancy.ts'
 import { type CephStorageUsage, readStorageUsage } from '../../../cluster/ceph/status/status-details.ts'
 import { bestEffort } from '../../../core/observed.ts'
-import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
 import type { ClusterSnapshot } from '../snapshot.ts'
 

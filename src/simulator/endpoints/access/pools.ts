@@ -1,9 +1,10 @@
 /** Resource pools. */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import type { Pool } from '../../model/access.ts'
 import { nodeByName } from '../../model/model.ts'
 import { isStorageOnNode } from '../../model/storages.ts'
-import { type Context, type Json, type Routes, requireEntry, withCfsLock } from '../../requests/router.ts'
+import { type Context, type Routes, requireEntry, withCfsLock } from '../../requests/router.ts'
 import { guestEntry, storageEntry } from '../resources.ts'
 import { USER_LOCK } from './users.ts'
 

@@ -2,10 +2,11 @@
 
 import { badParams, fail } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'
+import type { Json } from '../../base/reply.ts'
 import { removeUserAcl, type Token, type User } from '../../model/access.ts'
 import type { ClusterConfig } from '../../model/model.ts'
 import { authId } from '../../requests/permissions.ts'
-import { bit, type Context, type Json, type Routes, requireEntry, withCfsLock } from '../../requests/router.ts'
+import { bit, type Context, type Routes, requireEntry, withCfsLock } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /access/users': listUsers,

@@ -1,9 +1,10 @@
 /** Backup jobs, and which guests and volumes they cover. The simulation stores the jobs but never runs them. */
 import { badParams, fail, forbidden } from '../../base/fault.ts'
 import { parseProperties, splitList } from '../../base/properties.ts'
+import type { Json } from '../../base/reply.ts'
 import { type DriveEntry, listDisks } from '../../model/drives.ts'
 import type { GuestConfig } from '../../model/guests.ts'
-import { bit, type Context, type Json, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
+import { bit, type Context, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /cluster/backup': (ctx) =>

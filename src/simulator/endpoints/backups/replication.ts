@@ -1,9 +1,10 @@
 /** The configuration and the state of replication jobs. These replies were not recorded from a real cluster. */
 
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { isPve9 } from '../../model/model.ts'
 import type { ReplicationJob } from '../../model/replication.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /cluster/replication': listJobs,

@@ -2,10 +2,11 @@
 
 import { fail } from '../../base/fault.ts'
 import { GIB, MIB, renderBytes } from '../../base/sizes.ts'
+import { logTime } from '../../logs/local-time.ts'
 import type { GuestConfig } from '../../model/guests.ts'
 import type { Volume } from '../../model/storages.ts'
 import type { Context } from '../../requests/router.ts'
-import { logTime, type TaskHandle } from '../../system/tasks.ts'
+import type { TaskHandle } from '../../system/tasks.ts'
 import { checkLock, findGuest, whileLocked } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'

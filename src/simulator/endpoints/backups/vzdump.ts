@@ -3,9 +3,11 @@
  * `job errors`. Recorded in test/recordings/daily/backup.jsonl.gz.
  */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
+import { logTime } from '../../logs/local-time.ts'
 import { guestsOn } from '../../model/guests.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
-import { formatDuration, logTime, type TaskHandle } from '../../system/tasks.ts'
+import type { Context, Routes } from '../../requests/router.ts'
+import { formatDuration, type TaskHandle } from '../../system/tasks.ts'
 import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { backUpGuest } from './vzdump-guest.ts'
 

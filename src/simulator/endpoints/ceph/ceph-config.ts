@@ -1,9 +1,10 @@
 /** ceph.conf and the flags of the OSD map. */
 
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { newCeph } from '../../ceph/create.ts'
 import { runCeph, updateCeph } from '../../ceph/run.ts'
-import { bit, type Context, type Json, type Routes, withCfsLock } from '../../requests/router.ts'
+import { bit, type Context, type Routes, withCfsLock } from '../../requests/router.ts'
 import { configuredCeph, connect } from './ceph-access.ts'
 
 export const routes: Routes = {

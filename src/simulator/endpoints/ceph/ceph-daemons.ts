@@ -1,11 +1,12 @@
 /** Monitors and managers, and starting and stopping any daemon of Ceph. */
 
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { newDaemon } from '../../ceph/create.ts'
 import { ELECTION_SECONDS, isAnswering, listedManagers } from '../../ceph/daemons.ts'
 import { updateCeph } from '../../ceph/run.ts'
 import type { Ceph, CephDaemon, Monitor } from '../../model/ceph.ts'
-import { type Context, type Json, type Routes, withCfsLock } from '../../requests/router.ts'
+import { type Context, type Routes, withCfsLock } from '../../requests/router.ts'
 import { addressesIn, checkInstalled, configuredCeph, connect, reachesMonitors, versionKeys } from './ceph-access.ts'
 
 export const routes: Routes = {

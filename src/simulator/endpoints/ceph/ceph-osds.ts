@@ -1,6 +1,7 @@
 /** `/nodes/{node}/ceph/osd`. An OSD has one whole disk: separate devices for its database and log are not simulated. */
 
 import { badParams, fail, PveFault } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { GIB, KIB } from '../../base/sizes.ts'
 import { addOsd, removeOsd } from '../../ceph/create.ts'
 import { type BucketTree, bucketsOf, listRoots } from '../../ceph/crush.ts'
@@ -11,7 +12,7 @@ import { updateCeph } from '../../ceph/run.ts'
 import { groupCountOn, usedBytesOf } from '../../ceph/usage.ts'
 import type { Ceph, Osd } from '../../model/ceph.ts'
 import type { DiskDevice } from '../../model/hardware.ts'
-import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
+import { bit, type Context, type Routes } from '../../requests/router.ts'
 import { deviceName, eraseDisk, requireDisk } from '../storage/disks.ts'
 import { addressesIn, configuredCeph, connect, connectToManager, versionKeys } from './ceph-access.ts'
 

@@ -1,6 +1,7 @@
 /** `/nodes/{node}/ceph/pool`. Erasure-coded pools are listed, but cannot be created here. */
 
 import { fail, PveFault } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { addPool, setGroupCount, storageFor } from '../../ceph/create.ts'
 import { DEFAULT_RULE, listRules, ruleOf } from '../../ceph/crush.ts'
 import { isIn } from '../../ceph/daemons.ts'
@@ -11,7 +12,7 @@ import type { Ceph, CephPool } from '../../model/ceph.ts'
 import { clusterNodes } from '../../model/model.ts'
 import { awaitStorageFigures } from '../../model/stats.ts'
 import { usedOn } from '../../model/storages.ts'
-import { type Context, type Json, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
+import { type Context, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
 import type { Worker } from '../../system/tasks.ts'
 import { configuredCeph, connect } from './ceph-access.ts'
 

@@ -1,6 +1,7 @@
 /** The status of Ceph, its CRUSH map and releases, and the versions and hosts of its daemons. */
 
 import { sha1Hex } from '../../base/random.ts'
+import type { Json } from '../../base/reply.ts'
 import { showCrushMap } from '../../ceph/crush.ts'
 import { isIn, isPeering, listedManagers } from '../../ceph/daemons.ts'
 import { countCopies, healthChecks } from '../../ceph/health.ts'
@@ -11,7 +12,7 @@ import { OBJECT_BYTES, objectsPerGroup, usedBytesOf } from '../../ceph/usage.ts'
 import type { Ceph, CephDaemon } from '../../model/ceph.ts'
 import { clusterNodes } from '../../model/model.ts'
 import { usedOn } from '../../model/storages.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { connect, versionKeys } from './ceph-access.ts'
 
 export const routes: Routes = {

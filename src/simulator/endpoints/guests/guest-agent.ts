@@ -4,13 +4,14 @@
  */
 import { fail } from '../../base/fault.ts'
 import { parseProperties } from '../../base/properties.ts'
+import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'
 import { isNetKey, parseNet } from '../../model/drives.ts'
 import { type GuestFileSystem, listFileSystems } from '../../model/file-systems.ts'
 import { bootTimeOf, type GuestProcess, hasAgent } from '../../model/guests.ts'
 import { countCores, getMemoryBytes, guestFigures } from '../../model/stats.ts'
 import { isBlockedByStorage } from '../../model/storages.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { findGuest } from './guest-configs.ts'
 import { exec, execStatus, readFile, writeFile } from './guest-programs.ts'
 

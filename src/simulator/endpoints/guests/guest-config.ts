@@ -1,6 +1,8 @@
 /** Reads the configuration of VMs and containers. */
+
+import type { Json } from '../../base/reply.ts'
 import type { GuestConfig, GuestSnapshot, GuestType } from '../../model/guests.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { findGuest, findSnapshot, guestDigest } from './guest-configs.ts'
 import { withPending } from './guest-update.ts'
 import { shownKeys } from './guest-values.ts'

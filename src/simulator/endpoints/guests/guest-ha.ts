@@ -1,8 +1,9 @@
 /** For guests under HA, Proxmox sends a request to HA and the task ends; test/recordings/ha.jsonl.gz. */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { isHaManaged } from '../../model/ha.ts'
 import { isQuorate } from '../../model/model.ts'
-import type { Context, Json } from '../../requests/router.ts'
+import type { Context } from '../../requests/router.ts'
 
 /** `vm:100` or `ct:100` if HA manages the guest of the call. */
 export const haSid = ({ config, vmid }: Context) => [`vm:${vmid}`, `ct:${vmid}`].find((sid) => isHaManaged(config, sid))

@@ -1,7 +1,8 @@
 /** Files and programs in a running VM, as the guest agent shows them. A VM knows `cat`, `uname` and a little of `sh`. */
 import { fail, PveFault } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import type { GuestProcess } from '../../model/guests.ts'
-import type { Context, Json } from '../../requests/router.ts'
+import type { Context } from '../../requests/router.ts'
 
 interface ProgramResult {
   stdout?: string

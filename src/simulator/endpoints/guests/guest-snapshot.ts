@@ -1,10 +1,11 @@
 /** Snapshots of VMs and containers. Except for reserved names, errors are reported in the task (daily/snapshot.jsonl.gz). */
 
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { isCloudinit, listDisks, sizeOfDrive } from '../../model/drives.ts'
 import type { GuestConfig, GuestSnapshot, GuestType } from '../../model/guests.ts'
 import type { NodeContext } from '../../model/model.ts'
-import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
+import { bit, type Context, type Routes } from '../../requests/router.ts'
 import type { TaskHandle } from '../../system/tasks.ts'
 import { startInTask } from '../qemu/qemu-power.ts'
 import { kill, launch } from '../qemu/qemu-process.ts'

@@ -1,10 +1,11 @@
 /** Migrations of VMs and containers: the checks before the task, and what both tasks do alike. */
 import { badParams, fail } from '../../base/fault.ts'
 import { readRules } from '../../ha/rules.ts'
+import { logTime } from '../../logs/local-time.ts'
 import { formatSid, type GuestType, guestName } from '../../model/guests.ts'
 import { type NodeContext, nodeByName, reaches, type SimNode } from '../../model/model.ts'
 import { type Context, checkQuorum } from '../../requests/router.ts'
-import { formatDuration, logTime, type TaskHandle } from '../../system/tasks.ts'
+import { formatDuration, type TaskHandle } from '../../system/tasks.ts'
 
 /** The storage on the target for a storage of this node. */
 type StorageMap = (storage: string) => string

@@ -3,19 +3,13 @@
  * the guests: test/recordings/operations/all.jsonl.gz. Their order: test/recordings/maintenance/shutdown.jsonl.gz.
  */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { formatSid, type GuestConfig, guestName, guestsOn } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
 import { isQuorate, type NodeContext, type SimNode, viewOf } from '../../model/model.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
-import {
-  hasFailed,
-  isTaskRunning,
-  startTask,
-  stopTask,
-  type TaskHandle,
-  type TaskRecord,
-  type TaskRun,
-} from '../../system/tasks.ts'
+import type { TaskRecord } from '../../model/task-record.ts'
+import type { Context, Routes } from '../../requests/router.ts'
+import { hasFailed, isTaskRunning, startTask, stopTask, type TaskHandle, type TaskRun } from '../../system/tasks.ts'
 import { containerShutdown, containerStart } from '../lxc/lxc-power.ts'
 import { shutdownWorker, startWorker, stopWorker } from '../qemu/qemu-power.ts'
 

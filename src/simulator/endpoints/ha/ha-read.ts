@@ -1,9 +1,11 @@
 /** Status of high availability. Texts: Status.pm of pve-ha-manager, and test/recordings/ha.jsonl.gz. */
+
+import type { Json } from '../../base/reply.ts'
 import { needsAgent } from '../../ha/lrm.ts'
 import { requestedState } from '../../ha/service-states.ts'
 import type { HaLrmStatus, HaResource, HaService } from '../../model/ha.ts'
 import { isPve9, isQuorate } from '../../model/model.ts'
-import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
+import { bit, type Context, type Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /cluster/ha'({ sim }) {

@@ -3,11 +3,12 @@
  * test/recordings/ha.jsonl.gz and err.jsonl.gz.
  */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { dropFromRules, resourcesDigest } from '../../ha/config.ts'
 import { readRules } from '../../ha/rules.ts'
 import { type HaResource, isHaManaged } from '../../model/ha.ts'
 import { isPve9 } from '../../model/model.ts'
-import { type Context, checkDigest, checkQuorum, type Json, type Routes, requireEntry } from '../../requests/router.ts'
+import { type Context, checkDigest, checkQuorum, type Routes, requireEntry } from '../../requests/router.ts'
 import { type Options, readKeys, sidParam, updatedKeys, withHaLock } from './ha-sections.ts'
 
 export const routes: Routes = {

@@ -5,12 +5,13 @@
 
 import { fail, PveFault } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'
+import type { Json } from '../../base/reply.ts'
 import { parseNodes, rulesDigest } from '../../ha/config.ts'
 import { ruleFaults } from '../../ha/feasibility.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
 import type { HaRule } from '../../model/ha.ts'
 import { clusterNodes } from '../../model/model.ts'
-import { type Context, checkDigest, checkQuorum, type Json, type Routes, requireEntry } from '../../requests/router.ts'
+import { type Context, checkDigest, checkQuorum, type Routes, requireEntry } from '../../requests/router.ts'
 import { type Options, readKeys, updatedKeys, withHaLock } from './ha-sections.ts'
 
 export const routes: Routes = {

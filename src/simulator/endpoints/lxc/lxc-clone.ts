@@ -1,8 +1,9 @@
 /** POST `/nodes/{node}/lxc/{vmid}/clone`: a full copy of a container, or a linked clone of a template. */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { type DriveEntry, driveValue, isMountKey, listDisks, parseDrive } from '../../model/drives.ts'
 import { type ConfigKeys, type GuestConfig, guestName } from '../../model/guests.ts'
-import { type Context, checkQuorum, type Json, type Routes } from '../../requests/router.ts'
+import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
 import { addGuest, checkLock, editGuest, findGuest, findSnapshot, forgetGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'

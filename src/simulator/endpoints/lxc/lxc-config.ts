@@ -1,6 +1,7 @@
 /** Changes the configuration and the volumes of containers. Recorded in test/recordings/daily/lxc.jsonl.gz. */
 
 import { badParams, fail, forbidden, PveFault } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { GIB, parseSize } from '../../base/sizes.ts'
 import {
   type Drive,
@@ -12,7 +13,7 @@ import {
   sizeOfDrive,
 } from '../../model/drives.ts'
 import type { GuestConfig } from '../../model/guests.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { checkDigest } from '../../requests/router.ts'
 import type { TaskHandle } from '../../system/tasks.ts'
 import { checkLock, checkProtection, editGuest, findGuest, guestDigest } from '../guests/guest-configs.ts'

@@ -4,10 +4,11 @@
  */
 
 import { fail, forbidden } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { GIB, renderBytes } from '../../base/sizes.ts'
 import { isMountKey, isUnusedKey, listDisks, parseDrive, printDrive, sizeOfDrive } from '../../model/drives.ts'
 import { type ConfigKeys, guestName } from '../../model/guests.ts'
-import { type Context, checkQuorum, type Json, type Routes } from '../../requests/router.ts'
+import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
 import { addGuest, editGuest, findGuestOnNode, forgetGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'

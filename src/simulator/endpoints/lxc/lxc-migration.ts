@@ -4,10 +4,11 @@
  */
 
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { isMarkedShared, isPath, listDisks, listMounts, listUnusedDisks } from '../../model/drives.ts'
 import type { NodeContext, SimNode } from '../../model/model.ts'
 import { moveGuest, replicatedVolumes } from '../../model/replication.ts'
-import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
+import { bit, type Context, type Routes } from '../../requests/router.ts'
 import { canCleanUp, type TaskRun } from '../../system/tasks.ts'
 import { checkLock, editGuest, findGuest, unlock } from '../guests/guest-configs.ts'
 import { haMigrate, haSid } from '../guests/guest-ha.ts'

@@ -1,11 +1,12 @@
 /** Reads containers: the list, `status/current` and their network interfaces. */
 
 import { parseProperties } from '../../base/properties.ts'
+import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'
 import { isNetKey } from '../../model/drives.ts'
 import { type GuestConfig, guestsOn } from '../../model/guests.ts'
 import { localGuestFigures } from '../../model/stats.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { dhcpAddress } from '../guests/guest-agent.ts'
 import { findGuest } from '../guests/guest-configs.ts'
 import { haStatus } from '../qemu/qemu-list.ts'

@@ -1,7 +1,8 @@
 /** `aplinfo`: the container templates that Proxmox offers for download, as on the day of the recordings. */
 import { createHash } from 'node:crypto'
 import { badParams } from '../../base/fault.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Json } from '../../base/reply.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { incomingFile, startDownload } from '../storage/storage-download.ts'
 
 export const routes: Routes = {

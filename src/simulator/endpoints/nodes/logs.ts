@@ -3,10 +3,11 @@
  * `syslog` passes control characters on, so that clients meet the worst case.
  */
 import { fail, type PveFault } from '../../base/fault.ts'
-import { type JournalEntry, updateJournal } from '../../logs/journal.ts'
-import { createStamper, parseLocalTime } from '../../logs/local-time.ts'
-import { type Context, GzipReply, Reply, type Routes } from '../../requests/router.ts'
-import { logTime } from '../../system/tasks.ts'
+import { Reply } from '../../base/reply.ts'
+import { updateJournal } from '../../logs/journal.ts'
+import { createStamper, logTime, parseLocalTime } from '../../logs/local-time.ts'
+import type { JournalEntry } from '../../model/journal.ts'
+import { type Context, GzipReply, type Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/syslog': readSyslog,

@@ -1,8 +1,9 @@
 /** The network interfaces of a node. Changes are in `interfaces.new` until they are applied or reverted. */
 import { badParams } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'
+import { Reply } from '../../base/reply.ts'
 import type { NetworkInterface } from '../../model/hardware.ts'
-import { type Context, Reply, type Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { lineDiff, renderInterfaces } from '../../system/interfaces-file.ts'
 
 export const routes: Routes = {

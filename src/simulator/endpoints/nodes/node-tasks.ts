@@ -1,15 +1,9 @@
 /** A node's tasks: lists, status, log, stop. Recorded in test/recordings/tasks.jsonl.gz and task.jsonl.gz. */
 import { badParams, fail } from '../../base/fault.ts'
-import { type Context, Reply, type Routes } from '../../requests/router.ts'
-import {
-  findTask,
-  isTaskRunning,
-  parseUpid,
-  stopTask,
-  type TaskRecord,
-  taskOwner,
-  type UpidParts,
-} from '../../system/tasks.ts'
+import { Reply } from '../../base/reply.ts'
+import type { TaskRecord, UpidParts } from '../../model/task-record.ts'
+import type { Context, Routes } from '../../requests/router.ts'
+import { findTask, isTaskRunning, parseUpid, stopTask, taskOwner } from '../../system/tasks.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/tasks': list,

@@ -3,12 +3,13 @@
  * repeats the present value of everything else.
  */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { findProcess } from '../../model/guests.ts'
 import { countTraffic } from '../../model/load.ts'
 import { isPve9, nodeByName } from '../../model/model.ts'
 import { guestFigures, guestUse, hostMemory, INTERVAL, measureNode, nodeFigures } from '../../model/stats.ts'
 import { findBacking } from '../../model/storages.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { findStorage } from '../storage/storage-access.ts'
 import { measureSpace } from '../storage/storage-status.ts'
 

@@ -3,6 +3,7 @@
  * appears, a second call for the same new VMID gets a task too, which then fails. test/recordings/race.jsonl.gz shows that.
  */
 import { badParams, fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import {
   type DriveEntry,
   isCloudinit,
@@ -15,7 +16,7 @@ import {
 } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
 import { isStorageOnNode } from '../../model/storages.ts'
-import { type Context, checkQuorum, type Json, type Routes } from '../../requests/router.ts'
+import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
 import {
   addGuest,

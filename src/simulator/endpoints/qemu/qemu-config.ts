@@ -1,8 +1,9 @@
 /** Changes a VM's configuration, at once (PUT) or in a task (POST). */
 import { badParams, fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { isUnusedKey } from '../../model/drives.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import type { Worker } from '../../system/tasks.ts'
 import { checkGuestDigest, checkLock, checkProtection, checkWritable, findGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'

@@ -3,8 +3,9 @@
  * test/recordings/guest.jsonl.gz.
  */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { authId } from '../../requests/permissions.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { isTaskRunning } from '../../system/tasks.ts'
 import { findGuest, requireRunning } from '../guests/guest-configs.ts'
 

@@ -3,9 +3,10 @@
  * the task creates the disks. Recorded in test/recordings/qemu.jsonl.gz and race.jsonl.gz.
  */
 import { fail, forbidden } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { defaultBoot } from '../../model/drives.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
-import { type Context, checkQuorum, type Json, type Routes } from '../../requests/router.ts'
+import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
 import { addGuest, editGuest, forgetGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'

@@ -1,5 +1,6 @@
 /** Makes a VM's disk larger, and moves it to another storage. */
 import { badParams, fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { parseSize } from '../../base/sizes.ts'
 import {
   type Drive,
@@ -13,7 +14,7 @@ import {
   printDrive,
 } from '../../model/drives.ts'
 import type { GuestConfig } from '../../model/guests.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { canCleanUp, type TaskHandle, type Worker } from '../../system/tasks.ts'
 import { checkGuestDigest, checkLock, editGuest, findGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'

@@ -1,12 +1,13 @@
 /** Reads the VMs of a node: the list and `status/current`. */
 
+import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'
 import { isNetKey } from '../../model/drives.ts'
 import { formatSid, type GuestConfig, guestsOn, hasAgent } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
 import { isPve9 } from '../../model/model.ts'
 import { localGuestFigures, measureNode } from '../../model/stats.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { findGuest } from '../guests/guest-configs.ts'
 
 export const routes: Routes = {

@@ -1,12 +1,13 @@
 /** GET and POST `migrate`: the preconditions, and the errors before the task. */
 
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { isCdrom, isCloudinit, isUnusedKey, isVolume, listDrives } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
 import { listMappedDevices } from '../../model/mappings.ts'
 import { isPve9 } from '../../model/model.ts'
 import { isStorageOnNode } from '../../model/storages.ts'
-import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
+import { bit, type Context, type Routes } from '../../requests/router.ts'
 import { checkLock, findGuest } from '../guests/guest-configs.ts'
 import { haMigrate, haSid } from '../guests/guest-ha.ts'
 import { haLimits, otherNodes, requireTargetNode, storageMap } from '../guests/migration.ts'

@@ -4,8 +4,9 @@
  */
 
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { isRunning, type NodeContext } from '../../model/model.ts'
-import { type Context, checkQuorum, type Json, type Routes } from '../../requests/router.ts'
+import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { startTask, type TaskHandle, type TaskRun } from '../../system/tasks.ts'
 import { checkLock, findGuest, findGuestOnNode, requireGuest, requireRunning } from '../guests/guest-configs.ts'
 import { haSid, haStart, haStop } from '../guests/guest-ha.ts'

@@ -1,9 +1,10 @@
 /** The parameter `archive` of POST `/nodes/{node}/qemu`: creates a VM from a backup of vzdump, or overwrites one. */
 
 import { badParams, fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { type DriveEntry, driveValue, isCloudinit, listDisks, sizeOfDrive } from '../../model/drives.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
-import { type Context, checkQuorum, type Json } from '../../requests/router.ts'
+import { type Context, checkQuorum } from '../../requests/router.ts'
 import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
 import { addGuest, checkLock, editGuest, findGuestOnNode, unlock } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'

@@ -1,8 +1,9 @@
 /** The ZFS pools and thin pools on the disks of a node. */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { type SimNode, viewOf } from '../../model/model.ts'
 import { type DiskPool, usedOn, type ZfsDevice } from '../../model/storages.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/disks/zfs': listZfsPools,

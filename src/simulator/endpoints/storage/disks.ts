@@ -1,9 +1,10 @@
 /** The disks of a node. */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'
 import type { DiskDevice } from '../../model/hardware.ts'
 import type { SimNode } from '../../model/model.ts'
-import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
+import { bit, type Context, type Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/disks/list': list,

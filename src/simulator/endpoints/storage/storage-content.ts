@@ -1,8 +1,9 @@
 /** `/nodes/{node}/storage/{storage}/content`: the volumes of a storage. */
 import { badParams, fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { GIB, KIB, MIB } from '../../base/sizes.ts'
 import { findBacking, type StorageEntry, type Volume } from '../../model/storages.ts'
-import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
+import { bit, type Context, type Routes } from '../../requests/router.ts'
 import type { TaskHandle } from '../../system/tasks.ts'
 import { findTask } from '../../system/tasks.ts'
 import { activate, findVolume, requireEnabledStorage, splitVolid, withStorageLock } from './storage-access.ts'

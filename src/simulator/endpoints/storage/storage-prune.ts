@@ -1,9 +1,9 @@
 /** `/nodes/{node}/storage/{storage}/prunebackups`: which backups the retention options keep. */
 
 import { parseProperties } from '../../base/properties.ts'
+import { logTime } from '../../logs/local-time.ts'
 import type { Volume } from '../../model/storages.ts'
 import type { Context, Routes } from '../../requests/router.ts'
-import { logTime } from '../../system/tasks.ts'
 import { activate, requireEnabledStorage } from './storage-access.ts'
 
 export const routes: Routes = {

@@ -1,9 +1,10 @@
 /** `/nodes/{node}/scan` and `disks/lvm`: what can become a storage. */
 import { fail } from '../../base/fault.ts'
+import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'
 import { type ClusterConfig, type SimCluster, type SimNode, viewOf } from '../../model/model.ts'
 import { type Backing, findBacking } from '../../model/storages.ts'
-import type { Context, Json, Routes } from '../../requests/router.ts'
+import type { Context, Routes } from '../../requests/router.ts'
 import { routes as diskPools } from './disk-pools.ts'
 
 const EXTENT = 4 * MIB

@@ -1,6 +1,7 @@
+import type { Json } from '../../base/reply.ts'
 import type { StorageEntry } from '../../model/storages.ts'
 import { findBacking, isStorageOnNode, usedOn } from '../../model/storages.ts'
-import { bit, type Context, type Json, type Routes } from '../../requests/router.ts'
+import { bit, type Context, type Routes } from '../../requests/router.ts'
 import { findStorage, requireEnabledStorage } from './storage-access.ts'
 import { maySeeStorage } from './storage-config.ts'
 import { getLayout, imageFormats, isShared } from './storage-types.ts'
