@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { languageOfLine } from '../../src/dialog/resolver/guess-line.ts'
 import { interpret } from '../../src/dialog/resolver/interpret.ts'
-import { inventory as small } from '../core/resolver/inventory.ts'
+import { inventory as small } from '../dialog/resolver/inventory.ts'
 import { type Figure, percentiles, round } from './figures.ts'
 
 const guestCount = 10_000
@@ -44,7 +44,7 @@ export async function measure(): Promise<Figure[]> {
   }
 
   const firstLineMs = round(timeMs('restart web'))
-  const rows = readFileSync('test/core/resolver/tuned.tsv', 'utf8').split('\n')
+  const rows = readFileSync('test/dialog/resolver/tuned.tsv', 'utf8').split('\n')
   const lines = rows.filter((row) => row.includes('\t')).map((row) => row.split('\t')[0]!)
   const measured = percentiles(lines.map(timeMs))
 

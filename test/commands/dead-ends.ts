@@ -1,5 +1,5 @@
 import type { Message } from '../../src/core/message.ts'
-import { linesIn } from '../core/suggested-lines.ts'
+import { linesIn } from '../syntax/suggested-lines.ts'
 import { type CommandHarness, catalogue } from './fixtures/harness.ts'
 
 /** What a person would put in place of a word in capitals. A line with another such word is not typed. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { faultOf, linesIn, textsOfCode, textsOfPage } from '../core/suggested-lines.ts'
+import { faultOf, linesIn, textsOfCode, textsOfPage } from '../syntax/suggested-lines.ts'
 import { catalogue } from './fixtures/harness.ts'
 
 const texts = [
@@ -67,7 +67,7 @@ const outsideOfChat: Record<string, string[]> = {
   'the API does not show expected votes that were lowered by hand': ['loweredUnknown', 'quorumUnknown'],
   'the API does not show which packages are on hold': ['keptBack'],
   'the tokens cannot read the addresses of a host that has not joined': ['same-link-address'],
-  "Proxmox's own messages are no next steps": ['src/proxmox/known-ceph-errors.ts'],
+  "Proxmox's own messages are no next steps": ['src/proxmox/errors/known-ceph-errors.ts'],
   'no API unlocks a container': ['container-lock', 'src/features/health/checks/locks.ts'],
   'no API renews a certificate without ACME, and private keys stay out of chat': [
     'no-acme',
@@ -77,14 +77,14 @@ const outsideOfChat: Record<string, string[]> = {
   'Quorum creates no replication jobs': ['no-replication'],
   'the login to a new guest': ['src/cluster/guests/create/first-start.ts fields'],
   'no API repairs packages, shows a pinned kernel, or runs apt for a token': [
-    'src/cluster/nodes/packages/texts.ts',
+    'src/cluster/hosts/packages/texts.ts',
     'update-old-kernel',
     'upgradeLine',
   ],
   'no API for the maintenance mode': ['maintenanceIs'],
   'no API sets up or removes a QDevice': ['commands/quorum.ts two', 'commands/quorum.ts even', 'leave-qdevice'],
   'no API adds a corosync link or shows the votes that corosync expects now': ['second-link', 'unclear', 'lostUnclear'],
-  'no API installs Proxmox or its updates': ['src/app/bot/install.ts parts', 'join-version', 'join-version-line'],
+  'no API installs Proxmox or its updates': ['src/app/install.ts parts', 'join-version', 'join-version-line'],
   'no API joins with a second factor': ['root-second-factor'],
   'no API resets the cluster files of a host': ['join-in-cluster', 'join-in-cluster-found', 'join-half-done'],
   'no API for files, ZFS imports or the LUN of a volume group': [

@@ -63,7 +63,7 @@ describe.each([...pieces, { name: 'src/text', text: { en, es } }])('$name', ({ t
 
 const updateFiles = [
   ...filesBelow('src/features/updates'),
-  ...filesBelow('src/cluster/nodes/packages'),
+  ...filesBelow('src/cluster/hosts/packages'),
   'src/cluster/ceph/loss',
 ]
 
@@ -85,7 +85,7 @@ const rooms: Record<string, string[]> = {
     'src/cluster/guests/create/provision',
   ],
   'commands/ceph/osd/replace': ['src/cluster/ceph/replace/safety'],
-  'workers/ceph/ceph-setup': ['src/cluster/nodes/packages/install-packages'],
+  'workers/ceph/ceph-setup': ['src/cluster/hosts/packages/install-packages'],
   'commands/class/cut': ['src/features/course/classroom/teaching', 'src/features/course/classroom/switch-command'],
   'commands/class/restore': ['src/features/course/classroom/teaching', 'src/features/course/classroom/switch-command'],
   'commands/class/chat': ['src/features/course/classroom/teaching', 'src/features/course/classroom/find-student'],
@@ -102,7 +102,7 @@ const rooms: Record<string, string[]> = {
     'src/features/incidents/oncall/pages/find-recipient',
     'src/features/incidents/oncall/pages/page-clicks',
   ],
-  'commands/help': ['src/core/help/reader', 'src/core/help/lists', 'src/core/help/about-command'],
+  'commands/help': ['src/dialog/help/reader', 'src/dialog/help/lists', 'src/dialog/help/about-command'],
   'workers/cluster/cluster-join-address': [
     'workers/cluster/cluster-join',
     'src/cluster/nodes/membership/joined-node',

@@ -42,7 +42,8 @@ function findCodes(source: string): string[] {
 
 test('each refusal of a risky command or of a job has a quick case, or is known to guard neither data nor quorum', () => {
   const riskyCommands = readSources('commands').filter((source) => /'(?:destroys|endangers)'/.test(source))
-  const thrown = new Set([...riskyCommands, ...changingFolders.flatMap(readSources)].flatMap(findCodes))
+  const sources = [...riskyCommands, ...changingFolders.flatMap(readSources), read('src/orders/order-guests.ts')]
+  const thrown = new Set(sources.flatMap(findCodes))
   const classified = new Set([
     ...cases.map(({ code }) => code),
     ...catalogue.entries.flatMap(({ command }) => command.examples.map(({ refuses }) => refuses)),

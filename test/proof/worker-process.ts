@@ -31,7 +31,7 @@ export interface WorkerProcess {
 }
 
 /**
- * What `src/app/worker.ts` starts to run jobs, in this process and without the watchers, so that it can be killed hundreds
+ * What `src/app/worker/worker.ts` starts to run jobs, in this process and without the watchers, so that it can be killed hundreds
  * of times and its waits follow the simulated clock.
  */
 export async function startWorkerProcess(options: {
