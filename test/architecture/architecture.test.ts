@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { parseModule } from './modules.ts'
-import { findUpwardImports, maxFilesPerFolder, rules, upwardImports } from './rules.ts'
+import { maxFilesPerFolder, rules } from './rules.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -18,10 +18,6 @@ describe('our files', () => {
 
   test('are found', () => {
     expect(modules.map(({ path }) => path)).toContain('src/core/errors.ts')
-  })
-
-  test('still need each upward import that the rules allow', () => {
-    expect([...new Set(modules.flatMap(findUpwardImports))].sort()).toEqual(upwardImports)
   })
 
   for (const { says, faults } of rules) {
@@ -39,15 +35,21 @@ const broken: Record<string, Project[]> = {
   'a folder imports only what its layer allows': [
     { 'src/core/clock.ts': `import { readFileSync } from 'node:fs'` },
     { 'src/core/reply.ts': `import type { Guest } from '../proxmox/port.ts'` },
-    { 'src/core/dispatch.ts': `import type { Incident } from '../features/incidents/incidents.ts'` },
+    { 'src/dialog/dispatch.ts': `import type { Incident } from '../features/incidents/incidents.ts'` },
+    { 'src/dialog/dispatch.ts': `import { queue } from '../engine/jobs/queue.ts'` },
+    { 'src/cluster/ha/drain.ts': `import { interpret } from '../../dialog/resolver/interpret.ts'` },
+    { 'src/orders/read-order.ts': `import { interpret } from '../dialog/resolver/interpret.ts'` },
+    { 'src/orders/planning.ts': `import type { Guest } from '../proxmox/port.ts'` },
+    { 'src/syntax/parse.ts': `import type { TypedLine } from '../orders/events.ts'` },
+    { 'src/core/needs.ts': `import type { Catalogue } from '../syntax/catalogue.ts'` },
     { 'src/core/hash.ts': `import pino from 'pino'` },
     { 'src/cluster/ha/diff.ts': `import { render } from '../../chat/slack/render.ts'` },
     { 'commands/vm/list.ts': `import { queue } from '../../src/engine/jobs/queue.ts'\nexport default queue` },
     { 'workers/vm-create.ts': `import vmList from '../commands/vm/list.ts'\nexport default vmList` },
     { 'workers/vm-create.ts': `export { post as default } from '../src/chat/slack/post.ts'` },
-    { 'src/chat/slack/post.ts': `import { render } from '../discord/render.ts'` },
+    { 'src/chat/discord/post.ts': `import { render } from '../slack/render.ts'` },
     { 'src/chat/slack/post.ts': `import { queue } from '../../engine/jobs/queue.ts'` },
-    { 'src/chat/shared.ts': `import { render } from './discord/render.ts'` },
+    { 'src/chat/cards.ts': `import { render } from './unlisted.ts'` },
     { 'src/simulator/cluster.ts': `import type { Refused } from '../core/errors.ts'` },
     { 'src/simulator/cluster.ts': `import { connect } from '../proxmox/client.ts'` },
     { 'src/simulator/cluster.ts': `import yaml from 'yaml'` },
@@ -64,7 +66,17 @@ const broken: Record<string, Project[]> = {
     { 'src/cluster/guests/guest.ts': `import { restore } from '../backups/restore.ts'` },
     { 'src/features/incidents/timeline.ts': `import type { Drill } from '../drills/drills.ts'` },
     { 'src/engine/store/redis.ts': `import { queue } from '../jobs/queue.ts'` },
+    { 'src/features/watch/compare.ts': `import { effects } from '../incidents/effects.ts'` },
+    { 'src/cluster/hosts/quorum.ts': `import type { HaSite } from '../guests/ha-state.ts'` },
+    { 'src/app/runtime.ts': `import { openWeb } from './bot/web.ts'` },
+    { 'src/app/worker/worker.ts': `const web = await import('../bot/web.ts')` },
+    { 'src/dialog/resolver/replies.ts': `import { Dispatch } from '../dispatch.ts'` },
+    { 'src/proxmox/calls/task.ts': `import type { Upid } from '../port.ts'` },
+    { 'src/core/worker.ts': `export type { Liveness } from './evidence/node-liveness.ts'` },
+    { 'src/simulator/model/model.ts': `import type { Routes } from '../requests/router.ts'` },
     { 'src/features/billing/invoice.ts': '' },
+    { 'src/syntax/spanish/spell-line.ts': '' },
+    { 'src/cluster/loose.ts': '' },
   ],
   'a folder holds fewer than 40 files': [
     Object.fromEntries(Array.from({ length: maxFilesPerFolder + 1 }, (_, index) => [`src/core/${index}.ts`, ''])),

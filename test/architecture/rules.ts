@@ -13,10 +13,29 @@ interface Layer {
 }
 
 /** The layers of src/, from the top to the bottom. A layer imports only the layers below it. */
-const layerOrder = ['app', 'chat', 'text', 'features', 'cluster', 'engine', 'proxmox', 'config', 'core']
+const layerOrder = [
+  'app',
+  'chat',
+  'text',
+  'features',
+  'dialog',
+  'cluster',
+  'engine',
+  'orders',
+  'proxmox',
+  'config',
+  'syntax',
+  'core',
+]
 
-/** The same order holds between the topics of these layers. */
+/** The files of a layer that are in none of its folders count as one topic. */
+const looseFiles = '*.ts'
+
+/** The same order holds between the topics of each layer, so no folders import each other in a circle. */
 const topicOrder: Readonly<Record<string, readonly string[]>> = {
+  app: ['cli', 'lab', 'wizard', 'bot', 'classroom', 'worker', 'store-alarm', looseFiles],
+  chat: ['discord', 'slack', 'web', 'http', looseFiles],
+  text: [looseFiles],
   features: [
     'charts',
     'course',
@@ -32,20 +51,32 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
     'watch',
     'png',
   ],
-  cluster: ['backups', 'nodes', 'ha', 'ceph', 'guests', 'storage', 'access'],
+  dialog: [looseFiles, 'help', 'resolver', 'buttons'],
+  cluster: ['backups', 'nodes', 'ha', 'ceph', 'guests', 'hosts', 'storage', 'access'],
   engine: ['audit', 'jobs', 'messaging', 'store'],
+  orders: [looseFiles],
+  proxmox: ['tasks', looseFiles, 'calls', 'http', 'replies', 'errors'],
+  config: [looseFiles],
+  syntax: [looseFiles],
+  core: ['cards', 'guests', 'evidence', 'values', looseFiles],
+  simulator: [
+    looseFiles,
+    'ups',
+    'odd',
+    'faults',
+    'daemons',
+    'endpoints',
+    'terminal',
+    'ceph',
+    'ha',
+    'requests',
+    'system',
+    'logs',
+    'model',
+    'schema',
+    'base',
+  ],
 }
-
-/** These topics still import one above them. Add no line: a test demands that each is deleted with its last import. */
-export const upwardImports: readonly string[] = [
-  'cluster/access → cluster/guests',
-  'cluster/ceph → cluster/nodes',
-  'cluster/guests → cluster/ha',
-  'cluster/ha → cluster/nodes',
-  'cluster/storage → cluster/guests',
-  'cluster/storage → cluster/ha',
-  'features/watch → features/incidents',
-]
 
 /** A longer list of files is hard to search by eye, so it is split by topic. */
 export const maxFilesPerFolder = 39
@@ -59,11 +90,14 @@ const libraries = ['node:', '*']
 
 const sharedByChats = ['cards', 'marks', 'answer-cache', 'time-limit', 'texts'].map((name) => `src/chat/${name}.ts`)
 
+/** The command language. These layers reach Proxmox and Redis only through the ports that they are given. */
+const languageLayers = ['src/dialog/', 'src/orders/', 'src/syntax/', 'src/core/']
+
 /** A chat only carries lines and cards, so it skips the layers that know a cluster. */
-const belowChats = ['src/text/', 'src/config/', 'src/core/', ...libraries]
+const belowChats = ['src/text/', 'src/config/', ...languageLayers, ...libraries]
 
 /** Commands and workers reach Redis and the configuration only through the services that they are given. */
-const belowWorkers = ['src/features/', 'src/cluster/', 'src/proxmox/', 'src/core/', 'zod']
+const belowWorkers = ['src/features/', 'src/cluster/', 'src/proxmox/', ...languageLayers, 'zod']
 
 export const layers: readonly Layer[] = [
   { name: 'tests', files: /^test\//, may: ['HERE/', 'src/', 'commands/', 'workers/', ...libraries] },
@@ -78,17 +112,20 @@ export const layers: readonly Layer[] = [
   { name: 'http', files: /^src\/chat\/http\//, may: ['HERE/', ...belowChats] },
   { name: 'a chat', files: /^src\/chat\/[^/]+\//, may: ['HERE/', 'src/chat/http/', ...sharedByChats, ...belowChats] },
   { name: 'what chats share', files: /^src\/chat\//, may: [...sharedByChats, ...belowChats] },
-  { name: 'text', files: /^src\/text\//, may: ['HERE/', 'src/features/', 'src/cluster/', 'src/core/'] },
+  { name: 'text', files: /^src\/text\//, may: ['HERE/', 'src/features/', 'src/cluster/', ...languageLayers] },
   { name: 'features', files: /^src\/features\//, may: ['HERE/', ...layersBelow('features'), ...libraries] },
+  { name: 'dialog', files: /^src\/dialog\//, may: [...languageLayers, 'zod', 'minisearch'] },
   { name: 'cluster', files: /^src\/cluster\//, may: ['HERE/', ...layersBelow('cluster'), ...libraries] },
   { name: 'engine', files: /^src\/engine\//, may: ['HERE/', ...layersBelow('engine'), ...libraries] },
+  { name: 'orders', files: /^src\/orders\//, may: ['HERE/', 'src/syntax/', 'src/core/', 'zod'] },
   { name: 'proxmox', files: /^src\/proxmox\//, may: ['HERE/', ...layersBelow('proxmox'), ...libraries] },
   {
     name: 'config',
     files: /^src\/config(?=\.ts$|\/)/,
     may: ['HERE', ...layersBelow('config'), 'node:', 'zod', 'yaml'],
   },
-  { name: 'core', files: /^src\/core\//, may: ['HERE/', 'zod', 'minisearch'] },
+  { name: 'syntax', files: /^src\/syntax\//, may: ['HERE/', 'src/core/', 'zod'] },
+  { name: 'core', files: /^src\/core\//, may: ['HERE/', 'zod'] },
 
   // The simulator shares no code with the product, so that it cannot share a mistake either.
   {
@@ -122,7 +159,7 @@ const nodeStatusComparison = /\bstatus [!=]== '(?:online|offline)'/
 const wallClockWait = /(?:#\w+|\bdeadline\w*) (?:\?\?)?= Date\.now\(\)|Date\.now\(\) \*/
 
 /** These read no cluster, or are the judges themselves. */
-const needsNoEvidence = /^(?:test|src\/(?:simulator|chat\/web\/page|core\/evidence))\//
+const needsNoEvidence = /^(?:test\/|src\/(?:simulator\/|chat\/web\/page\/|core\/evidence\/|core\/observed\.ts$))/
 
 const findInProduct =
   (pattern: RegExp) =>
@@ -131,7 +168,7 @@ const findInProduct =
 
 export const rules: readonly Rule[] = [
   { says: 'a folder imports only what its layer allows', faults: (modules) => modules.flatMap(forbiddenImports) },
-  { says: 'a topic imports only the topics below it', faults: (modules) => modules.flatMap(newUpwardImports) },
+  { says: 'a topic imports only the topics below it', faults: (modules) => modules.flatMap(importsOfHigherTopics) },
   { says: 'a folder holds fewer than 40 files', faults: crowdedFolders },
   { says: 'a package that has a home is imported there alone', faults: (modules) => modules.flatMap(strayPackages) },
   { says: 'only src/config.ts reads the environment', faults: (modules) => modules.filter(readsEnvironment).map(path) },
@@ -161,26 +198,26 @@ function forbiddenImports(module: Module): string[] {
     .map(({ to }) => `${module.path} imports ${to}; ${layer.name} may import ${layer.may.join(' ')}`)
 }
 
-/** Gives `cluster/ha` for src/cluster/ha/drain.ts. */
-const topicOfFile = (file: string): string => file.split('/').slice(1, 3).join('/')
-
-/** Lists the imports of a file that go to a topic above its own, each as it would stand in `upwardImports`. */
-export function findUpwardImports(module: Module): string[] {
-  const [top, layer = '', topic = ''] = module.path.split('/')
-  const order = topicOrder[layer]
-  if (top !== 'src' || !order) return []
-  if (!order.includes(topic)) return [`${layer}/${topic} has no place in topicOrder`]
-
-  const topicsAbove = order.slice(0, order.indexOf(topic)).map((above) => `${layer}/${above}`)
-  return module.imports
-    .filter(({ kind, to }) => kind === 'own' && topicsAbove.includes(topicOfFile(to)))
-    .map(({ to }) => `${layer}/${topic} → ${topicOfFile(to)}`)
+/** Gives `cluster` and `ha` for src/cluster/ha/drain.ts, and nothing for a file outside the folders of src/. */
+function locate(file: string): { layer: string; topic: string } | undefined {
+  const [, layer, topic = looseFiles] = /^src\/([^/]+)\/(?:([^/]+)\/)?/.exec(file) ?? []
+  return layer === undefined ? undefined : { layer, topic }
 }
 
-const newUpwardImports = (module: Module): string[] =>
-  findUpwardImports(module)
-    .filter((found) => !upwardImports.includes(found))
-    .map((found) => `${module.path}: ${found}`)
+function importsOfHigherTopics({ path, imports }: Module): string[] {
+  const here = locate(path)
+  if (!here) return []
+
+  const order = topicOrder[here.layer] ?? []
+  if (!order.includes(here.topic)) return [`${path}: ${here.layer}/${here.topic} has no place in topicOrder`]
+
+  const topicsAbove = order.slice(0, order.indexOf(here.topic))
+  return imports.flatMap(({ to }) => {
+    const there = locate(to)
+    const isAbove = there?.layer === here.layer && topicsAbove.includes(there.topic)
+    return isAbove ? [`${path} imports ${to}, but ${there.topic} is above ${here.topic}`] : []
+  })
+}
 
 function crowdedFolders(modules: readonly Module[]): string[] {
   const filesByFolder = new Map<string, string[]>()
