@@ -7,7 +7,7 @@ export interface Conversation extends Speaker {
   thread?: string | undefined
 }
 
-/** What core needs to know about the alerts that people answer. */
+/** What orders need to know about the alerts that people answer. */
 export interface Alerts {
   /** The cluster of the alert in whose thread somebody writes. Undefined anywhere else. */
   clusterOfThread(conversation: Conversation): Promise<string | undefined>

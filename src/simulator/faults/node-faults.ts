@@ -1,4 +1,4 @@
-/** Faults of a node that leave their own lines in its log. Power cuts, network cuts and shutdowns are in power.ts. */
+/** Faults of a node that leave their own lines in its log. Power cuts, network cuts and shutdowns are in node-power.ts. */
 
 import { MIB } from '../base/sizes.ts'
 import { cutPower, disconnect } from '../endpoints/nodes/node-power.ts'

@@ -1,6 +1,6 @@
 /**
  * The state of the simulation: nodes, and the contents of /etc/pve for each cluster (or single node). Plain data and
- * functions that read it. model/ has the parts of /etc/pve; endpoints/ and power.ts change the state.
+ * functions that read it. The files beside it have the parts of /etc/pve; endpoints/ changes the state.
  *
  * Times are simulated seconds (clock.ts), sizes bytes.
  */
